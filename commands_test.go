@@ -295,19 +295,19 @@ func testStreams(t *testing.T, c kevy.Commands) {
 
 func testGeo(t *testing.T, c kevy.Commands) {
 	t.Helper()
-	palermo := kevy.Place{Member: "Palermo", Lon: 13.361389, Lat: 38.115556}
-	catania := kevy.Place{Member: "Catania", Lon: 15.087269, Lat: 37.502669}
+	depot := kevy.Place{Member: "Depot", Lon: 13.418207, Lat: 38.064931}
+	kiosk := kevy.Place{Member: "Kiosk", Lon: 14.993512, Lat: 37.548106}
 	results{
-		{show(c.GeoAdd("sicily", palermo, catania)), "2 <nil>"},
-		{show(c.GeoDist("sicily", "Palermo", "Catania")), "166274.1516 true <nil>"},
-		{show(c.GeoDist("sicily", "Palermo", "?")), "0 false <nil>"},
-		{show(c.GeoPos("sicily", "?")), "{ 0 0 0} false <nil>"},
+		{show(c.GeoAdd("stops", depot, kiosk)), "2 <nil>"},
+		{show(c.GeoDist("stops", "Depot", "Kiosk")), "149892.9538 true <nil>"},
+		{show(c.GeoDist("stops", "Depot", "?")), "0 false <nil>"},
+		{show(c.GeoPos("stops", "?")), "{ 0 0 0} false <nil>"},
 	}.check(t)
-	near, err := c.GeoSearchN("sicily", 15, 37, 200_000, 9)
-	if len(near) != 2 || near[0].Member != "Catania" || int(near[0].Distance) != 56441 || err != nil {
+	near, err := c.GeoSearchN("stops", 15, 37, 200_000, 9)
+	if len(near) != 2 || near[0].Member != "Kiosk" || int(near[0].Distance) != 60966 || err != nil {
 		t.Errorf("GeoSearchN: %+v, %v", near, err)
 	}
-	if p, ok, err := c.GeoPos("sicily", "Catania"); !ok || err != nil || p.Lon-15.087269 > 1e-5 || p.Lat < 37.5 {
+	if p, ok, err := c.GeoPos("stops", "Kiosk"); !ok || err != nil || p.Lon-14.993512 > 1e-5 || p.Lat < 37.5 {
 		t.Errorf("GeoPos: %+v, %v", p, err)
 	}
 }

@@ -13,6 +13,7 @@
 //	keyshape    tells which keys serve the same purpose
 //	lockorder   the order of the locks of the server and the engine, which test builds check
 //	longcopy    copies very long byte slices, and lets other goroutines run meanwhile
+//	option      reads the options of a command by a table
 //	prefixset   tests a key against many prefixes
 //	procage     how long a process has been running
 //	procargs    hides secrets of the command line from ps

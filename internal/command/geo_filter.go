@@ -12,6 +12,7 @@ type geoFilter struct {
 	x, y       float64 // the middle, in radians
 	cosY, sinY float64
 
+	corners    geoPolygon // a polygon needs no trigonometry, so the filter is always sure of it
 	box        bool
 	halfHeight float64  // of a box, in meters
 	edge       interval // the haversine of a circle's radius, or of half of a box's width
@@ -31,7 +32,7 @@ const (
 )
 
 func newGeoFilter(s *geoShape) geoFilter {
-	f := geoFilter{x: float64(s.long * radians), y: float64(s.lat * radians), box: s.box}
+	f := geoFilter{x: float64(s.long * radians), y: float64(s.lat * radians), box: s.box, corners: s.corners}
 	f.wanted.high = math.Inf(1)
 	f.sinY, f.cosY = math.Sincos(f.y)
 	meters := s.radius * s.unit
@@ -57,6 +58,13 @@ func (f *geoFilter) rejectNearer(meters float64) { f.wanted.low = haversineOf(me
 
 // judge says whether a position is inside the shape. A rejected position counts as outside.
 func (f *geoFilter) judge(long, lat float64) geoVerdict {
+	if f.corners != nil {
+		if f.corners.has(long, lat) {
+			return geoInside
+		}
+		return geoOutside
+	}
+
 	// The differences are rounded exactly as in geoDistance. Up to this size no lower bound is
 	// negative.
 	const most = 1

@@ -1,6 +1,10 @@
 package command
 
-import "math"
+import (
+	"math"
+
+	"github.com/kevydb/kevy/internal/base/option"
+)
 
 // These are the error texts of BYPOLYGON, byte for byte those of Valkey 9.
 const (
@@ -11,32 +15,33 @@ const (
 // geoPolygon has the corners of a polygon, each with longitude and latitude.
 type geoPolygon [][2]float64
 
-// polygon parses numvertices (longitude latitude)... of BYPOLYGON, and returns how many arguments
-// it used. Distances are measured from the mean of the corners.
-func (q *geoQuery) polygon(args [][]byte) (used int, bad errorText) {
-	n, ok := ParseInt(args[0])
+// polygon parses numvertices (longitude latitude)... of BYPOLYGON. Distances are measured from the
+// mean of the corners.
+func (q *geoQuery) polygon(r *option.Reader) errorText {
+	n, ok := ParseInt(r.Values[0])
 	switch {
 	case !ok:
-		return 0, msgGeoVertices
-	case n < 3 || n > int64(len(args)-1)/2:
+		return msgGeoVertices
+	case n < 3 || n > int64(len(r.Rest))/2:
 		name := "GEOSEARCH"
 		if q.destination {
 			name = "GEOSEARCHSTORE"
 		}
-		return 0, "ERR " + name + msgGeoFewCorners
+		return "ERR " + name + msgGeoFewCorners
 	}
 
 	s := &q.shape
 	s.corners, s.unit = make(geoPolygon, n), 1
 	for i := range s.corners {
-		long, lat, bad := geoPair(args[1+2*i:])
+		long, lat, bad := geoPair(r.Rest[2*i:])
 		if bad != "" {
-			return 0, bad
+			return bad
 		}
 		s.corners[i] = [2]float64{long, lat}
 	}
 	s.long, s.lat = s.corners.middle()
-	return 1 + 2*int(n), ""
+	r.Extend(2 * int(n))
+	return ""
 }
 
 // middle returns the mean of the corners. It treats them as points in space and projects their mean
@@ -53,7 +58,8 @@ func (p geoPolygon) middle() (long, lat float64) {
 }
 
 // has reports whether a position is inside the polygon. This is so if a line from the position to
-// the east crosses an odd number of edges.
+// the east crosses an odd number of edges. The comparisons are those of W. Randolph Franklin's
+// PNPOLY, which decide about positions on an edge.
 func (p geoPolygon) has(long, lat float64) (inside bool) {
 	last := p[len(p)-1]
 	for _, next := range p {
@@ -65,19 +71,11 @@ func (p geoPolygon) has(long, lat float64) (inside bool) {
 	return inside
 }
 
-// inPolygon returns the members in the polygon, up to limit of them unless limit is 0. It examines
-// every member.
-func (q *geoQuery) inPolygon(limit int) []geoPoint {
-	points, cur := q.mem.points, q.z.At(0)
-	for limit == 0 || len(points) < limit {
-		score, m, ok := cur.Next()
-		if !ok {
-			break
-		}
-		long, lat := geoPosition(score)
-		if q.shape.corners.has(long, lat) {
-			points = append(points, geoPoint{scored{m, score}, geoDistance(q.shape.long, q.shape.lat, long, lat)})
-		}
+// extent returns a side of the bounding box: that of longitudes for axis 0, else of latitudes.
+func (p geoPolygon) extent(axis int, limit float64) geoExtent {
+	low, high := limit, -limit
+	for _, corner := range p {
+		low, high = min(low, corner[axis]), max(high, corner[axis])
 	}
-	return points
+	return geoExtent{low, (low + high) / 2, high, limit}
 }

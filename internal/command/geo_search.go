@@ -3,6 +3,7 @@ package command
 import (
 	"sync"
 
+	"github.com/kevydb/kevy/internal/base/option"
 	"github.com/kevydb/kevy/internal/base/threshold"
 	"github.com/kevydb/kevy/state"
 )
@@ -27,17 +28,17 @@ const (
 
 // geoQuery is a search as the client requested it.
 type geoQuery struct {
-	form                         geoForm
-	readOnly                     bool // the _RO commands, which have no STORE
-	shape                        geoShape
-	dist, hash, coord            bool // WITHDIST, WITHHASH, WITHCOORD
-	order                        geoSort
-	any                          bool // ANY: stop as soon as count members are found
-	count                        int64
-	store                        []byte // destination key; nil: reply with the results
-	storeDist                    bool   // store distances as scores
-	member, center, circle, rect bool   // FROMMEMBER, FROMLONLAT, BYRADIUS, BYBOX were given
-	destination                  bool   // the command is GEOSEARCHSTORE
+	form               geoForm
+	readOnly           bool // the _RO commands, which have no STORE
+	shape              geoShape
+	dist, hash, coord  bool // WITHDIST, WITHHASH, WITHCOORD
+	order              geoSort
+	any                bool // ANY: stop as soon as count members are found
+	count              int64
+	store              []byte // destination key; nil: reply with the results
+	storeDist          bool   // store distances as scores
+	hasMiddle, hasSize bool   // FROMMEMBER or FROMLONLAT, and BYRADIUS or BYBOX, were given
+	destination        bool   // the command is GEOSEARCHSTORE
 
 	z     state.ZSet
 	found bool
@@ -137,79 +138,69 @@ func (q *geoQuery) parse(args [][]byte) (bad errorText) {
 		args = args[3:]
 	case geoModern:
 	}
-	for bad == "" && len(args) > 0 {
-		var used int
-		if used, bad = q.option(args); bad == "" && used == 0 {
-			bad = msgSyntax
+
+	r := q.grammar().Read(args)
+	for bad == "" && r.Next() {
+		bad = q.apply(&r)
+	}
+	q.hasMiddle, q.hasSize = r.Has("FROMMEMBER") || r.Has("FROMLONLAT"), r.Has("BYRADIUS") || r.Has("BYBOX")
+	q.coord, q.dist = r.Has("WITHCOORD"), r.Has("WITHDIST")
+	q.hash, q.any = r.Has("WITHHASH"), r.Has("ANY")
+	return endOfOptions(&r, bad)
+}
+
+var (
+	geoResultGrammar = option.New("ASC", "DESC", "COUNT count", "ANY", "WITHCOORD", "WITHDIST", "WITHHASH")
+	geoRadiusGrammar = geoResultGrammar.With("STORE key", "STOREDIST key")
+	geoSearchGrammar = geoResultGrammar.
+				With("FROMMEMBER member", "FROMLONLAT longitude latitude").
+				With("BYRADIUS radius unit", "BYBOX width height unit", "BYPOLYGON corners").
+				Either("FROMMEMBER", "FROMLONLAT", "BYPOLYGON").
+				Either("BYRADIUS", "BYBOX", "BYPOLYGON").
+				Once("BYPOLYGON")
+	geoSearchStoreGrammar = geoSearchGrammar.With("STOREDIST")
+)
+
+func (q *geoQuery) grammar() option.Grammar {
+	switch {
+	case q.destination:
+		return geoSearchStoreGrammar
+	case q.form == geoModern:
+		return geoSearchGrammar
+	case q.readOnly:
+		return geoResultGrammar
+	}
+	return geoRadiusGrammar
+}
+
+// apply parses the values of the reader's current option.
+func (q *geoQuery) apply(r *option.Reader) (bad errorText) {
+	switch r.Word {
+	case "FROMMEMBER":
+		if q.found {
+			bad = q.fromMember(r.Values[0])
 		}
-		args = args[used:]
+	case "FROMLONLAT":
+		q.shape.long, q.shape.lat, bad = geoPair(r.Values)
+	case "BYRADIUS":
+		bad = q.radius(r.Values)
+	case "BYBOX":
+		bad = q.boxSize(r.Values)
+	case "BYPOLYGON":
+		bad = q.polygon(r)
+	case "ASC":
+		q.order = geoNearest
+	case "DESC":
+		q.order = geoFarthest
+	case "COUNT":
+		q.count, bad = intAtLeast(r.Values[0], 1, msgGeoCount)
+	case "STORE", "STOREDIST":
+		q.storeDist = r.Word == "STOREDIST"
+		if !q.destination {
+			q.store = r.Values[0]
+		}
 	}
 	return bad
-}
-
-// option parses one option and returns how many arguments it used, or 0 if the word is not an
-// option.
-func (q *geoQuery) option(args [][]byte) (used int, bad errorText) {
-	word := args[0]
-	switch {
-	case isWord(word, "withdist"):
-		q.dist = true
-	case isWord(word, "withhash"):
-		q.hash = true
-	case isWord(word, "withcoord"):
-		q.coord = true
-	case isWord(word, "any"):
-		q.any = true
-	case isWord(word, "asc"):
-		q.order = geoNearest
-	case isWord(word, "desc"):
-		q.order = geoFarthest
-	case isWord(word, "count") && len(args) > 1:
-		if q.count, bad = intArg(args[1]); bad == "" && q.count <= 0 {
-			bad = msgGeoCount
-		}
-		return 2, bad
-	case q.form != geoModern && !q.readOnly && len(args) > 1 && (isWord(word, "store") || isWord(word, "storedist")):
-		q.store, q.storeDist = args[1], len(word) > len("store")
-		return 2, ""
-	case q.destination && isWord(word, "storedist"):
-		q.storeDist = true
-	case q.form == geoModern:
-		return q.where(args)
-	default:
-		return 0, ""
-	}
-	return 1, ""
-}
-
-// where parses the options of GEOSEARCH that define the area.
-func (q *geoQuery) where(args [][]byte) (used int, bad errorText) {
-	word := args[0]
-	if q.shape.corners != nil {
-		return 0, ""
-	}
-	switch {
-	case isWord(word, "bypolygon") && len(args) > 1 && !q.member && !q.center && !q.circle && !q.rect:
-		used, bad = q.polygon(args[1:])
-		return 1 + used, bad
-	case isWord(word, "frommember") && len(args) > 1 && !q.center:
-		q.member = true
-		if q.found {
-			bad = q.fromMember(args[1])
-		}
-		return 2, bad
-	case isWord(word, "fromlonlat") && len(args) > 2 && !q.member:
-		q.center = true
-		q.shape.long, q.shape.lat, bad = geoPair(args[1:])
-		return 3, bad
-	case isWord(word, "byradius") && len(args) > 2 && !q.rect:
-		q.circle = true
-		return 3, q.radius(args[1:])
-	case isWord(word, "bybox") && len(args) > 3 && !q.circle:
-		q.rect = true
-		return 4, q.boxSize(args[1:])
-	}
-	return 0, ""
 }
 
 // fromMember makes the position of member m the middle of the search.
@@ -265,9 +256,9 @@ func (q *geoQuery) conflicts(name string) errorText {
 		return "ERR STORE option in GEORADIUS" + msgGeoWith
 	case q.shape.corners != nil && (q.count != 0 || !q.any):
 		return ""
-	case q.form == geoModern && !q.member && !q.center:
+	case q.form == geoModern && !q.hasMiddle:
 		return msgGeoFrom + name
-	case q.form == geoModern && !q.circle && !q.rect:
+	case q.form == geoModern && !q.hasSize:
 		return msgGeoBy + name
 	case q.any && q.count == 0:
 		return msgGeoAny
@@ -292,10 +283,14 @@ func (q *geoQuery) search(limit int) []geoPoint {
 	if q.any && (limit == 0 || q.count < int64(limit)) {
 		limit = int(q.count)
 	}
-	if q.shape.corners != nil {
-		return q.inPolygon(limit)
+
+	points, filter := q.mem.points, newGeoFilter(&q.shape)
+	for _, cell := range q.shape.appendCells(make([]geoCell, 0, len(geoCompass))) {
+		if points = q.collect(points, cell, &filter, limit); limit > 0 && len(points) == limit {
+			break
+		}
 	}
-	return q.inCells(limit)
+	return points
 }
 
 // arrange sorts the points that search has found, and returns those that COUNT selects.
@@ -329,27 +324,6 @@ func (q *geoQuery) rank(p *geoPoint) uint64 {
 	return floatRank(p.dist)
 }
 
-// inCells returns the members in a circle or box, up to limit of them unless limit is 0.
-func (q *geoQuery) inCells(limit int) []geoPoint {
-	var last geoCell
-	points := q.mem.points
-	cells, filter := q.shape.cells(), newGeoFilter(&q.shape)
-	for i, cell := range cells {
-		if cell == (geoCell{}) || last != (geoCell{}) && cell == last {
-			// In a huge search, two neighbours can be the same cell.
-			continue
-		}
-		if limit > 0 && len(points) >= limit {
-			break
-		}
-		points = q.collect(points, cell, &filter, limit)
-		if i > 0 {
-			last = cell
-		}
-	}
-	return points
-}
-
 // collect appends the members of a cell that are inside the shape. It stops when there are limit
 // points.
 func (q *geoQuery) collect(points []geoPoint, cell geoCell, filter *geoFilter, limit int) []geoPoint {
@@ -369,10 +343,12 @@ func (q *geoQuery) collect(points []geoPoint, cell geoCell, filter *geoFilter, l
 		if verdict == geoOutside {
 			continue
 		}
-		if verdict == geoUnsure || needsDistance {
+		if verdict == geoUnsure {
 			if p.dist, ok = q.shape.distance(long, lat); !ok {
 				continue
 			}
+		} else if needsDistance {
+			p.dist = geoDistance(q.shape.long, q.shape.lat, long, lat)
 		}
 
 		switch points = append(points, p); {

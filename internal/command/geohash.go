@@ -6,7 +6,7 @@ import "math"
 // parts each. A cell's number interleaves the bits of both parts, with latitude in the even bits.
 // The score of a member is the number of its cell at step 26, which has 52 bits.
 //
-// The arithmetic follows Redis step by step, so that scores and results are the same. Each product
+// This is Gustavo Niemeyer's geohash. Scores must equal Redis's to the last bit, so each product
 // is converted to float64 before it is added. This keeps the compiler from fusing both operations,
 // which would round differently.
 
@@ -19,14 +19,11 @@ const (
 	radians     = math.Pi / 180
 )
 
-// geoCell is a cell of the grid at a step. The zero value is no cell.
+// geoCell is a cell of the grid at a step.
 type geoCell struct {
 	bits uint64
 	step uint8
 }
-
-// geoArea is the area of a cell.
-type geoArea struct{ minLong, maxLong, minLat, maxLat float64 }
 
 // spread distributes the bits of x over the even bits.
 func spread(x uint32) uint64 {
@@ -51,17 +48,17 @@ func gather(b uint64) uint32 {
 // geoEncode returns the cell of a position. latMax is the latitude where the grid ends in the north
 // and the south.
 func geoEncode(long, lat, latMax float64, step uint8) geoCell {
-	scale := float64(uint64(1) << step)
-	x := float64((long+geoLongMax)/(2*geoLongMax)) * scale
-	y := float64((lat+latMax)/(latMax+latMax)) * scale
-	return geoCell{bits: spread(uint32(int64(y))) | spread(uint32(int64(x)))<<1, step: step}
+	return geoCellAt(geoPart(long, geoLongMax, step), geoPart(lat, latMax, step), step)
 }
 
-// area returns the area of the cell.
-func (c geoCell) area() (a geoArea) {
-	a.minLong, a.maxLong = geoEdges(gather(c.bits>>1), geoLongMax, c.step)
-	a.minLat, a.maxLat = geoEdges(gather(c.bits), geoLatMax, c.step)
-	return a
+func geoCellAt(column, row uint32, step uint8) geoCell {
+	return geoCell{bits: spread(column)<<1 | spread(row), step: step}
+}
+
+// geoPart divides the range from -limit to limit into 2^step parts, and returns that of a
+// coordinate.
+func geoPart(degrees, limit float64, step uint8) uint32 {
+	return uint32(int64(float64((degrees+limit)/(2*limit)) * float64(uint64(1)<<step)))
 }
 
 // geoEdges divides the range from -limit to limit into 2^step parts, and returns the ends of part
@@ -73,28 +70,6 @@ func geoEdges(n uint32, limit float64, step uint8) (low, high float64) {
 
 // aligned returns the cell's number shifted to that of step 26, the finest one.
 func (c geoCell) aligned() uint64 { return c.bits << (52 - 2*c.step) }
-
-// move returns the neighbour x cells to the east and y cells to the north. x and y are -1, 0 or 1.
-// The grid is a ring in both directions. A cell at longitude 180 is an exception, because its
-// number lies beyond the grid. Moving it north or south keeps this longitude.
-func (c geoCell) move(x, y int) geoCell {
-	const odd, even = 0xaaaaaaaaaaaaaaaa, 0x5555555555555555
-	shift := 64 - 2*c.step
-	long, lat := c.bits&odd, c.bits&even
-	switch z := uint64(even) >> shift; {
-	case x > 0:
-		long = (long + z + 1) & (odd >> shift)
-	case x < 0:
-		long = ((long | z) - (z + 1)) & (odd >> shift)
-	}
-	switch z := uint64(odd) >> shift; {
-	case y > 0:
-		lat = (lat + z + 1) & (even >> shift)
-	case y < 0:
-		lat = ((lat | z) - (z + 1)) & (even >> shift)
-	}
-	return geoCell{bits: long | lat, step: c.step}
-}
 
 // geoScore returns the score of a position.
 func geoScore(long, lat float64) float64 {
@@ -126,117 +101,6 @@ func geoPosition(score float64) (long, lat float64) {
 	}
 	bits := geoBits(score)
 	return middle(gather(bits>>1), geoLongMax), middle(gather(bits), geoLatMax)
-}
-
-// latDistance returns the distance between two latitudes in meters.
-func latDistance(lat1, lat2 float64) float64 {
-	return earthRadius * math.Abs(float64(lat2*radians)-float64(lat1*radians))
-}
-
-// geoDistance returns the distance between two positions in meters, by the haversine formula.
-func geoDistance(long1, lat1, long2, lat2 float64) float64 {
-	v := math.Sin((float64(long2*radians) - float64(long1*radians)) / 2)
-	if v == 0 {
-		return latDistance(lat1, lat2)
-	}
-	y1, y2 := lat1*radians, lat2*radians
-	u := math.Sin((float64(y2) - float64(y1)) / 2)
-	a := float64(u*u) + float64(float64(float64(math.Cos(y1)*math.Cos(y2))*v)*v)
-	return 2 * earthRadius * math.Asin(math.Sqrt(a))
-}
-
-// geoShape is the area of a search: a circle, a box or a polygon. Sizes are in units.
-type geoShape struct {
-	long, lat     float64
-	box           bool
-	radius        float64
-	width, height float64
-	unit          float64    // length of a unit in meters
-	corners       geoPolygon // nil: the shape is not a polygon
-}
-
-// distance returns the distance between a position and the middle of a circle or a box. ok is false
-// if the position is outside. Polygons have their own search, inPolygon.
-func (s *geoShape) distance(long, lat float64) (meters float64, ok bool) {
-	if s.box {
-		if latDistance(lat, s.lat) > float64(s.height*s.unit)/2 {
-			return 0, false
-		}
-		if geoDistance(long, lat, s.long, lat) > float64(s.width*s.unit)/2 {
-			return 0, false
-		}
-		return geoDistance(s.long, s.lat, long, lat), true
-	}
-	d := geoDistance(s.long, s.lat, long, lat)
-	return d, d <= float64(s.radius*s.unit)
-}
-
-// bounds returns a rectangle of longitudes and latitudes that contains a circle or a box.
-func (s *geoShape) bounds() geoArea {
-	height, width := s.unit*s.radius, s.unit*s.radius
-	if s.box {
-		height, width = s.unit*float64(s.height/2), s.unit*float64(s.width/2)
-	}
-	lat := float64(height/earthRadius) / radians
-	top := float64(width/earthRadius/math.Cos((s.lat+lat)*radians)) / radians
-	bottom := float64(width/earthRadius/math.Cos((s.lat-lat)*radians)) / radians
-	side := top
-	if s.lat < 0 {
-		side = bottom
-	}
-	return geoArea{s.long - side, s.long + side, s.lat - lat, s.lat + lat}
-}
-
-// estimateStep returns the step whose cells are about as large as a circle with this radius.
-func estimateStep(meters, lat float64) uint8 {
-	if meters == 0 {
-		return geoStepMax
-	}
-	step := 1
-	for meters < mercatorMax {
-		meters *= 2
-		step++
-	}
-	step -= 2
-	if lat > 66 || lat < -66 {
-		step--
-		if lat > 80 || lat < -80 {
-			step--
-		}
-	}
-	return uint8(max(1, min(step, geoStepMax)))
-}
-
-// directions has the offsets of a cell and its neighbours, in the order in which they are searched.
-var directions = [9][2]int{{0, 0}, {0, 1}, {0, -1}, {1, 0}, {-1, 0}, {1, 1}, {-1, 1}, {1, -1}, {-1, -1}}
-
-// cells returns the cells that cover the shape: the one in the middle, and those of its neighbours
-// that are needed. The others are zero.
-func (s *geoShape) cells() (cells [9]geoCell) {
-	b := s.bounds()
-	meters := s.radius
-	if s.box {
-		meters = math.Sqrt(float64((s.width/2)*(s.width/2)) + float64((s.height/2)*(s.height/2)))
-	}
-	step := estimateStep(meters*s.unit, s.lat)
-
-	mid := geoEncode(s.long, s.lat, geoLatMax, step)
-	if step > 1 && (mid.move(0, 1).area().maxLat < b.maxLat || mid.move(0, -1).area().minLat > b.minLat ||
-		mid.move(1, 0).area().maxLong < b.maxLong || mid.move(-1, 0).area().minLong > b.minLong) {
-		step--
-		mid = geoEncode(s.long, s.lat, geoLatMax, step)
-	}
-
-	// Leave out a neighbour if the shape does not reach over the middle cell's edge on this side.
-	a := mid.area()
-	for i, d := range directions {
-		useless := step >= 2 && (d[1] < 0 && a.minLat < b.minLat || d[1] > 0 && a.maxLat > b.maxLat ||
-			d[0] < 0 && a.minLong < b.minLong || d[0] > 0 && a.maxLong > b.maxLong)
-		if !useless {
-			cells[i] = mid.move(d[0], d[1])
-		}
-	}
-	return cells
 }
 
 // geoAlphabet has the digits of geohash strings.

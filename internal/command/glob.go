@@ -112,31 +112,37 @@ func matchByte(pattern []byte, p int, b byte) (next int, ok bool) {
 	return p + 1, pattern[p] == b
 }
 
-// matchClass matches one byte against the class that begins at p, after the bracket. A class
-// without a closing bracket ends with the pattern.
+// matchClass matches a byte against the class whose text begins at p, after its bracket. A class is
+// a union of ranges. It need not be closed.
 func matchClass(pattern []byte, p int, b byte) (next int, ok bool) {
-	not := p < len(pattern) && pattern[p] == '^'
-	if not {
-		p++
+	inverted := p < len(pattern) && pattern[p] == '^'
+	rest := pattern[p+boolInt(inverted):]
+	for len(rest) > 0 && rest[0] != ']' {
+		var r byteRange
+		r, rest = cutRange(rest)
+		ok = ok || r.has(b)
 	}
-	match := false
-	for ; p < len(pattern) && pattern[p] != ']'; p++ {
-		switch {
-		case pattern[p] == '\\' && p+1 < len(pattern):
-			p++
-			match = match || pattern[p] == b
-		case p+2 < len(pattern) && pattern[p+1] == '-':
-			low, high := int8(pattern[p]), int8(pattern[p+2]) // char is signed in Redis
-			if low > high {
-				low, high = high, low
-			}
-			match = match || (int8(b) >= low && int8(b) <= high)
-			p += 2
-		default:
-			match = match || pattern[p] == b
-		}
+	return len(pattern) - max(len(rest)-1, 0), ok != inverted
+}
+
+// byteRange has the bytes between two ends, which may come in either order. Bytes count as signed,
+// so [a-\xff] has the digits and lacks z.
+type byteRange struct{ from, to byte }
+
+func (r byteRange) has(b byte) bool {
+	offset := func(end byte) int { return int(int8(b)) - int(int8(end)) }
+	return offset(r.from)*offset(r.to) <= 0
+}
+
+// cutRange takes \x, x-y or x from the text of a class. Even a bracket can be the y.
+func cutRange(class []byte) (r byteRange, rest []byte) {
+	first, last := 0, 0
+	if len(class) > 1 && class[0] == '\\' {
+		first, last = 1, 1
+	} else if len(class) > 2 && class[1] == '-' {
+		last = 2
 	}
-	return min(p+1, len(pattern)), match != not
+	return byteRange{class[first], class[last]}, class[last+1:]
 }
 
 // literalPrefix returns the bytes with which every match of pattern begins. whole reports whether

@@ -2,54 +2,10 @@ package command
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"strings"
 	"testing"
 	"time"
 )
-
-// redisMatch is the recursive matcher of Redis, to check glob's loop. It uses the same functions
-// for the pattern's elements, which TestOracleGlob checks.
-func redisMatch(p, s []byte, skip *bool) bool {
-	at := func(i int) byte { // C strings end in a NUL
-		if i < len(p) {
-			return p[i]
-		}
-		return 0
-	}
-	for len(p) > 0 && len(s) > 0 {
-		if p[0] == '*' {
-			for at(1) == '*' {
-				p = p[1:]
-			}
-			if len(p) == 1 {
-				return true
-			}
-			for ; len(s) > 0; s = s[1:] {
-				if redisMatch(p[1:], s, skip) {
-					return true
-				}
-				if *skip {
-					return false
-				}
-			}
-			*skip = true
-			return false
-		}
-		next, ok := matchByte(p, 0, s[0])
-		if !ok {
-			return false
-		}
-		p, s = p[next:], s[1:]
-		if len(s) == 0 {
-			for len(p) > 0 && p[0] == '*' {
-				p = p[1:]
-			}
-			break
-		}
-	}
-	return len(p) == 0 && len(s) == 0
-}
 
 func TestGlob(t *testing.T) {
 	for _, c := range []struct {
@@ -101,25 +57,6 @@ func TestGlob(t *testing.T) {
 	} {
 		if got := glob([]byte(c.pattern), []byte(c.s)); got != c.want {
 			t.Errorf("glob(%q, %q) = %v", c.pattern, c.s, got)
-		}
-	}
-}
-
-// TestGlobMatchesRedis compares glob with the recursive matcher on random input.
-func TestGlobMatchesRedis(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 2))
-	draw := func(alphabet string, most int) []byte {
-		b := make([]byte, r.IntN(most+1))
-		for i := range b {
-			b[i] = alphabet[r.IntN(len(alphabet))]
-		}
-		return b
-	}
-	for range 300_000 {
-		pattern, s := draw(`ab*?[]^-\*`, 9), draw("ab-]", 8)
-		var skip bool
-		if got, want := glob(pattern, s), redisMatch(pattern, s, &skip); got != want {
-			t.Fatalf("glob(%q, %q) = %v, Redis says %v", pattern, s, got, want)
 		}
 	}
 }

@@ -215,3 +215,16 @@ func TestHotHashPlannersDoNotAllocate(t *testing.T) {
 		}
 	}
 }
+
+// TestLateFieldDeadline has a deadline that Valkey accepts, and sends to its replicas.
+func TestLateFieldDeadline(t *testing.T) {
+	h := newHarness(t, 1)
+	h.run("HSET", "k", "f", "v")
+	for _, want := range []string{"*1\r\n:-1\r\n", "*1\r\n:70368744177663\r\n"} {
+		h.exec(fields("HPEXPIREAT k 99999999999999 FIELDS 1 f"))
+		if got := h.exec(fields("HPEXPIRETIME k FIELDS 1 f")); got != want {
+			t.Errorf("from a primary: %v: %q, want %q", h.ctx.Propagated, got, want)
+		}
+		h.ctx.Propagated = true
+	}
+}

@@ -1,6 +1,8 @@
 package command
 
 import (
+	"math"
+
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
@@ -17,30 +19,17 @@ const (
 	fieldDeleted = 2 // deleted, because the deadline has passed
 )
 
-// resolveField returns a field's deadline in unix milliseconds.
+// resolveField returns the deadline of a field. It is that of a key, in a narrower range.
 func (x expiry) resolveField(c *Ctx) (ms int64, bad errorText) {
-	base := c.Now
-	if x.absolute {
-		base = 0
-	}
-	ms, bad = intArg(x.arg)
-	switch {
-	case bad != "":
+	if _, bad = intAtLeast(x.arg, 0, msgExpireSign); bad != "" {
 		return 0, bad
-	case ms < 0:
-		return 0, msgExpireSign
-	case c.Propagated && x.absolute && x.unit == unitMillis: // Valkey accepts later deadlines than Redis
-		return min(ms, maxFieldDeadline), ""
-	case x.unit == unitSeconds && ms > maxFieldDeadline/1000:
+	}
+	ms, bad = x.resolveSigned(c)
+	fromPrimary := c.Propagated && x.absolute && x.unit == unitMillis // Valkey accepts later deadlines than Redis
+	if ms > maxFieldDeadline && !fromPrimary {
 		return 0, expireTimeError(c.Cmd)
 	}
-	if x.unit == unitSeconds {
-		ms *= 1000
-	}
-	if ms > maxFieldDeadline-base {
-		return 0, expireTimeError(c.Cmd)
-	}
-	return ms + base, ""
+	return min(ms, maxFieldDeadline), bad
 }
 
 func planHExpire(c *Ctx) { runHExpire(c, expiry{unit: unitSeconds}) }
@@ -164,51 +153,46 @@ func (d *fieldDeadlines) emit(key []byte) {
 	d.c.emitOpen(d.c.ShardOf(key), op)
 }
 
-func planHTTL(c *Ctx) { replyFieldDeadlines(c, c.Now, unitSeconds) }
+func planHTTL(c *Ctx) { fieldClock{c.Now, 1000}.plan(c) }
 
-func planHPTTL(c *Ctx) { replyFieldDeadlines(c, c.Now, unitMillis) }
+func planHPTTL(c *Ctx) { fieldClock{c.Now, 1}.plan(c) }
 
-func planHExpireTime(c *Ctx) { replyFieldDeadlines(c, 0, unitSeconds) }
+func planHExpireTime(c *Ctx) { fieldClock{0, 1000}.plan(c) }
 
-func planHPExpireTime(c *Ctx) { replyFieldDeadlines(c, 0, unitMillis) }
+func planHPExpireTime(c *Ctx) { fieldClock{0, 1}.plan(c) }
 
-// replyFieldDeadlines replies with the time from base to each field's deadline. Seconds are rounded
-// up.
-func replyFieldDeadlines(c *Ctx, base int64, unit timeUnit) {
-	h, found, ok := readHash(c, c.Args[1])
+// fieldClock shows deadlines as the number of ticks that begin between an origin and them.
+type fieldClock struct{ origin, tick int64 } // in milliseconds
+
+// read returns the reply for a field.
+func (k fieldClock) read(h *hash, name []byte) int64 {
+	switch f, there := h.get(name); {
+	case there && f.Deadline == state.NoDeadline:
+		return fieldNoTTL
+	case there:
+		return int64(math.Ceil(float64(f.Deadline-k.origin) / float64(k.tick)))
+	}
+	return fieldMissing
+}
+
+// plan plans HTTL key FIELDS n field... and the similar commands.
+func (k fieldClock) plan(c *Ctx) {
+	h, names, found, ok := namedFields(c, readHash)
 	if !ok {
 		return
 	}
-
-	names, bad := parseFields(c.Args[2:], msgFieldNumber)
-	if bad != "" {
-		c.W.Error(bad)
-		return
-	}
-
-	c.W.Array(len(names))
 	for _, name := range names {
-		var f state.Field
-		there := false
+		reply := int64(fieldMissing)
 		if found {
-			f, there = h.get(name)
+			reply = k.read(&h, name)
 		}
-		switch {
-		case !there:
-			c.W.Int(fieldMissing)
-		case f.Deadline == state.NoDeadline:
-			c.W.Int(fieldNoTTL)
-		case unit == unitSeconds:
-			c.W.Int((f.Deadline + 999 - base) / 1000)
-		default:
-			c.W.Int(f.Deadline - base)
-		}
+		c.W.Int(reply)
 	}
 }
 
 // planHPersist plans HPERSIST key FIELDS n field...
 func planHPersist(c *Ctx) {
-	h, names, found, ok := writeFields(c)
+	h, names, found, ok := namedFields(c, writeHash)
 	if !ok {
 		return
 	}

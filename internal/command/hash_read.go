@@ -125,40 +125,6 @@ func (p fieldParts) write(w *resp.Writer, h *hash, n int) {
 	})
 }
 
-// hscanOptions are the options of HSCAN.
-type hscanOptions struct {
-	count    int64
-	pattern  []byte // nil: all fields
-	noValues bool
-}
-
-// parseHScan parses [MATCH pattern] [COUNT n] [NOVALUES].
-func parseHScan(args [][]byte) (o hscanOptions, bad errorText) {
-	o.count = 10
-	for i := 0; i < len(args); i++ {
-		switch more := i+1 < len(args); {
-		case isWord(args[i], "count") && more:
-			i++
-			if o.count, bad = intArg(args[i]); bad != "" {
-				return o, bad
-			}
-			if o.count < 1 {
-				return o, msgSyntax
-			}
-		case isWord(args[i], "match") && more:
-			i++
-			if o.pattern = args[i]; len(o.pattern) == 1 && o.pattern[0] == '*' {
-				o.pattern = nil
-			}
-		case isWord(args[i], "novalues"):
-			o.noValues = true
-		default:
-			return o, msgSyntax
-		}
-	}
-	return o, ""
-}
-
 // planHScan plans HSCAN key cursor [MATCH pattern] [COUNT n] [NOVALUES]. A cursor is a position in
 // the order of the fields' hashes, like a cursor of SCAN. As in Redis, the options are not checked
 // if the key does not exist.
@@ -172,10 +138,10 @@ func planHScan(c *Ctx) {
 	if !ok {
 		return
 	}
-	var o hscanOptions
+	var o scanOptions
 	if found {
 		var bad errorText
-		if o, bad = parseHScan(c.Args[3:]); bad != "" {
+		if o, bad = parseScanOptions(c.Args[3:], hscanGrammar); bad != "" {
 			c.W.Error(bad)
 			return
 		}
@@ -189,7 +155,7 @@ func planHScan(c *Ctx) {
 			if !h.live(f) || o.pattern != nil && !glob(o.pattern, f.Name) {
 				return
 			}
-			if write(f.Name); !o.noValues {
+			if write(f.Name); !o.namesOnly {
 				write(f.Value)
 			}
 		})

@@ -98,10 +98,10 @@ func emitHDel(c *Ctx, key []byte, h *hash, names [][]byte) (n int) {
 	return n
 }
 
-// writeFields parses the arguments key FIELDS n field... of a write, and begins the reply, which
-// has one element per field.
-func writeFields(c *Ctx) (h hash, names [][]byte, found, ok bool) {
-	if h, found, ok = writeHash(c, c.Args[1]); !ok {
+// namedFields parses the arguments key FIELDS n field..., and begins the reply, which has one
+// element per field. open is readHash or writeHash.
+func namedFields(c *Ctx, open func(*Ctx, []byte) (hash, bool, bool)) (h hash, names [][]byte, found, ok bool) {
+	if h, found, ok = open(c, c.Args[1]); !ok {
 		return h, nil, found, false
 	}
 	names, bad := parseFields(c.Args[2:], msgFieldNumber)
@@ -115,7 +115,7 @@ func writeFields(c *Ctx) (h hash, names [][]byte, found, ok bool) {
 
 // planHGetDel plans HGETDEL key FIELDS n field...
 func planHGetDel(c *Ctx) {
-	h, names, found, ok := writeFields(c)
+	h, names, found, ok := namedFields(c, writeHash)
 	if !ok {
 		return
 	}

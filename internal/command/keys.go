@@ -3,6 +3,7 @@ package command
 import (
 	"bytes"
 
+	"github.com/kevydb/kevy/internal/base/option"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
@@ -179,23 +180,18 @@ type copyOptions struct {
 	replace bool
 }
 
-// parseCopy parses the options after the two keys: [DB n] [REPLACE].
+var copyGrammar = option.New("DB database", "REPLACE")
+
 func (c *Ctx) parseCopy(args [][]byte) (o copyOptions, bad errorText) {
 	o.db = c.DB
-	for i := 0; i < len(args); i++ {
-		switch {
-		case isWord(args[i], "replace"):
-			o.replace = true
-		case isWord(args[i], "db") && i+1 < len(args):
-			i++
-			if o.db, bad = c.database(args[i]); bad != "" {
-				return o, bad
-			}
-		default:
-			return o, msgSyntax
+	r := copyGrammar.Read(args)
+	for bad == "" && r.Next() {
+		if r.Word == "DB" {
+			o.db, bad = c.database(r.Values[0])
 		}
 	}
-	return o, ""
+	o.replace = r.Has("REPLACE")
+	return o, endOfOptions(&r, bad)
 }
 
 func planCopy(c *Ctx) {

@@ -4,6 +4,7 @@ import (
 	"math/bits"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/base/option"
 	"github.com/kevydb/kevy/state"
 )
 
@@ -15,29 +16,21 @@ type lcsOptions struct {
 	minMatch int64
 }
 
-// parseLCS parses the options after the two keys.
+var lcsGrammar = option.New("LEN", "IDX", "MINMATCHLEN length", "WITHMATCHLEN")
+
 func parseLCS(args [][]byte) (o lcsOptions, bad errorText) {
-	for i := 0; i < len(args); i++ {
-		switch {
-		case isWord(args[i], "idx"):
-			o.index = true
-		case isWord(args[i], "len"):
-			o.length = true
-		case isWord(args[i], "withmatchlen"):
-			o.withLen = true
-		case isWord(args[i], "minmatchlen") && i+1 < len(args):
-			i++
-			if o.minMatch, bad = intArg(args[i]); bad != "" {
-				return o, bad
-			}
-		default:
-			return o, msgSyntax
+	r := lcsGrammar.Read(args)
+	for bad == "" && r.Next() {
+		if r.Word == "MINMATCHLEN" {
+			o.minMatch, bad = intArg(r.Values[0])
 		}
 	}
-	if o.length && o.index {
-		return o, msgLCSBoth
+	o.length, o.index = r.Has("LEN"), r.Has("IDX")
+	o.withLen = r.Has("WITHMATCHLEN")
+	if bad = endOfOptions(&r, bad); bad == "" && o.length && o.index {
+		bad = msgLCSBoth
 	}
-	return o, ""
+	return o, bad
 }
 
 // planLCS plans LCS key1 key2 [LEN] [IDX] [MINMATCHLEN n] [WITHMATCHLEN].

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/kevydb/kevy/internal/base/decimal"
+	"github.com/kevydb/kevy/internal/base/option"
 )
 
 // ParseInt parses a decimal integer as strictly as Redis does. It accepts no plus sign, no leading
@@ -102,4 +103,30 @@ func (x expiry) resolveSigned(c *Ctx) (int64, errorText) {
 		ms += c.Now
 	}
 	return ms, ""
+}
+
+// endOfOptions returns the error of a request that must end with its options. bad is the mistake in
+// a value at which reading has stopped, if any.
+func endOfOptions(r *option.Reader, bad errorText) errorText {
+	if bad == "" && len(r.Rest) > 0 {
+		return msgSyntax
+	}
+	return bad
+}
+
+// intAtLeast parses an integer. tooSmall is the error for one below least.
+func intAtLeast(b []byte, least int64, tooSmall errorText) (int64, errorText) {
+	n, bad := intArg(b)
+	if bad == "" && n < least {
+		return 0, tooSmall
+	}
+	return n, bad
+}
+
+// limitArgs parses the values of LIMIT offset count.
+func limitArgs(values [][]byte) (offset, count int64, bad errorText) {
+	if offset, bad = intArg(values[0]); bad == "" {
+		count, bad = intArg(values[1])
+	}
+	return offset, count, bad
 }

@@ -3,51 +3,59 @@ package command
 import (
 	"math"
 
+	"github.com/kevydb/kevy/internal/base/option"
 	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
 )
 
-// scanOptions are the arguments of SCAN.
+// scanOptions are the arguments of SCAN, HSCAN, SSCAN and ZSCAN.
 type scanOptions struct {
-	cursor   uint64
-	count    int64
-	pattern  []byte // nil: all keys
-	typed    bool
-	typeName []byte
+	cursor    uint64
+	count     int64
+	pattern   []byte // nil: all keys
+	typed     bool
+	typeName  []byte
+	namesOnly bool // NOVALUES or NOSCORES
 }
 
-// parseScan parses SCAN cursor [MATCH pattern] [COUNT n] [TYPE name].
+var (
+	sscanGrammar = option.New("MATCH pattern", "COUNT count")
+	scanGrammar  = sscanGrammar.With("TYPE type")
+	hscanGrammar = sscanGrammar.With("NOVALUES")
+	zscanGrammar = sscanGrammar.With("NOSCORES")
+)
+
+// parseScan parses a request of SCAN.
 func parseScan(args [][]byte) (o scanOptions, bad errorText) {
-	o.count = 10
-	var ok bool
-	if o.cursor, ok = parseCursor(args[1]); !ok {
+	cursor, ok := parseCursor(args[1])
+	if !ok {
 		return o, msgCursor
 	}
-	for i := 2; i < len(args); i += 2 {
-		if i+1 >= len(args) {
-			return o, msgSyntax
-		}
-		value := args[i+1]
-		switch {
-		case isWord(args[i], "count"):
-			if o.count, bad = intArg(value); bad != "" {
-				return o, bad
-			}
-			if o.count < 1 {
-				return o, msgSyntax
-			}
-		case isWord(args[i], "match"):
-			o.pattern = value
-			if len(value) == 1 && value[0] == '*' {
-				o.pattern = nil
-			}
-		case isWord(args[i], "type"):
-			o.typed, o.typeName = true, value
-		default:
-			return o, msgSyntax
+	o, bad = parseScanOptions(args[2:], scanGrammar)
+	o.cursor = cursor
+	return o, bad
+}
+
+// parseScanOptions parses what follows the cursor of any scan.
+func parseScanOptions(args [][]byte, grammar option.Grammar) (o scanOptions, bad errorText) {
+	o.count = 10
+	r := grammar.Read(args)
+	for bad == "" && r.Next() {
+		switch r.Word {
+		case "MATCH":
+			o.pattern = r.Values[0]
+		case "COUNT":
+			o.count, bad = intAtLeast(r.Values[0], 1, msgSyntax)
+		case "TYPE":
+			o.typed, o.typeName = true, r.Values[0]
+		case "NOVALUES", "NOSCORES":
+			o.namesOnly = true
 		}
 	}
-	return o, ""
+	if string(o.pattern) == "*" { // it matches the empty name too, unlike in glob
+		o.pattern = nil
+	}
+	return o, endOfOptions(&r, bad)
 }
 
 // parseCursor parses a cursor as C's strtoul does, which Redis uses. A sign is allowed, and an

@@ -176,7 +176,7 @@ func planSScan(c *Ctx) {
 		return
 	}
 
-	o, bad := parseMemberScan(c.Args)
+	o, bad := parseScanOptions(c.Args[3:], sscanGrammar)
 	if bad != "" {
 		c.W.Error(bad)
 		return
@@ -193,29 +193,3 @@ func planSScan(c *Ctx) {
 
 // emptyScan is the reply to a scan of a key that does not exist.
 var emptyScan = []byte("*2\r\n$1\r\n0\r\n*0\r\n")
-
-// parseMemberScan parses the options of SSCAN: MATCH and COUNT.
-func parseMemberScan(args [][]byte) (o scanOptions, bad errorText) {
-	o.count = 10
-	for i := 3; i < len(args); i += 2 {
-		switch {
-		case i+1 == len(args):
-			return o, msgSyntax
-		case isWord(args[i], "count"):
-			if o.count, bad = intArg(args[i+1]); bad != "" {
-				return o, bad
-			}
-			if o.count < 1 {
-				return o, msgSyntax
-			}
-		case isWord(args[i], "match"):
-			o.pattern = args[i+1]
-			if string(o.pattern) == "*" {
-				o.pattern = nil
-			}
-		default:
-			return o, msgSyntax
-		}
-	}
-	return o, ""
-}

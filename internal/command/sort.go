@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/kevydb/kevy/internal/base/option"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
@@ -26,42 +27,34 @@ type sortOptions struct {
 	store        []byte // destination key; nil: reply with the result
 }
 
-// parseSort parses the options after the key.
+var (
+	sortROGrammar = option.New("BY pattern", "LIMIT offset count", "GET pattern", "ASC", "DESC", "ALPHA")
+	sortGrammar   = sortROGrammar.With("STORE destination")
+)
+
 func parseSort(args [][]byte, readOnly bool) (o sortOptions, bad errorText) {
+	r := sortGrammar.Read(args)
+	if readOnly {
+		r = sortROGrammar.Read(args)
+	}
 	o.most = -1
-	for i := 0; i < len(args); i++ {
-		left := len(args) - i - 1
-		switch word := args[i]; {
-		case isWord(word, "asc"):
-			o.desc = false
-		case isWord(word, "desc"):
-			o.desc = true
-		case isWord(word, "alpha"):
-			o.alpha = true
-		case isWord(word, "limit") && left >= 2:
-			if o.offset, bad = intArg(args[i+1]); bad == "" {
-				o.most, bad = intArg(args[i+2])
-			}
-			if bad != "" {
-				return o, bad
-			}
-			i += 2
-		case isWord(word, "store") && left >= 1 && !readOnly:
-			i++
-			o.store = args[i]
-		case isWord(word, "by") && left >= 1:
-			i++
-			p := parsePattern(args[i])
-			o.by = &p
-			o.asIs = o.asIs || !p.star
-		case isWord(word, "get") && left >= 1:
-			i++
-			o.gets = append(o.gets, parsePattern(args[i]))
-		default:
-			return o, msgSyntax
+	for bad == "" && r.Next() {
+		switch r.Word {
+		case "BY":
+			o.by = new(parsePattern(r.Values[0]))
+			o.asIs = o.asIs || !o.by.star
+		case "LIMIT":
+			o.offset, o.most, bad = limitArgs(r.Values)
+		case "GET":
+			o.gets = append(o.gets, parsePattern(r.Values[0]))
+		case "ASC", "DESC":
+			o.desc = r.Word == "DESC"
+		case "STORE":
+			o.store = r.Values[0]
 		}
 	}
-	return o, ""
+	o.alpha = r.Has("ALPHA")
+	return o, endOfOptions(&r, bad)
 }
 
 // sortKeys finds the keys of SORT: the first argument, and the key after the last STORE.

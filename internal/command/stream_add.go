@@ -1,6 +1,9 @@
 package command
 
 import (
+	"cmp"
+
+	"github.com/kevydb/kevy/internal/base/option"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
@@ -14,113 +17,111 @@ type streamAdd struct {
 	auto       bool // the ID is *
 	hasSeq     bool // the ID has its number, so it is not ms-*
 	id         state.StreamID
-	at         int // position of the ID
 	from       sender
 }
 
-// parseStreamAdd parses the options of XADD up to the ID, or the options of XTRIM.
-func parseStreamAdd(c *Ctx, xadd bool) (o streamAdd, bad errorText) {
-	limit, limited := int64(0), false
-	args := c.Args
-	i := 2
-loop:
-	for ; i < len(args); i++ {
-		more := i+1 < len(args)
-		switch {
-		case xadd && len(args[i]) > 0 && args[i][0] == '*' && len(clip(args[i], 2)) == 1:
-			o.auto = true
-			break loop
-		case more && isWord(args[i], "maxlen"), more && isWord(args[i], "minid"):
-			if i, bad = o.parseTrim(args, i); bad != "" {
-				return o, bad
-			}
-		case more && isWord(args[i], "limit"):
-			i++
-			if limit, bad = intArg(args[i]); bad == "" && limit < 0 {
-				bad = msgTrimLimit
-			}
-			if bad != "" {
-				return o, bad
-			}
-			limited = true
-		case o.refs == refsUnsaid && refsWord(args[i]) != refsUnsaid:
-			o.refs = refsWord(args[i])
-		case xadd && isWord(args[i], "nomkstream"):
+var (
+	xtrimGrammar = option.New("MAXLEN threshold", "MINID threshold", "LIMIT count", "KEEPREF", "DELREF", "ACKED").
+			Once("KEEPREF", "DELREF", "ACKED")
+	xaddGrammar = xtrimGrammar.With("NOMKSTREAM", "IDMPAUTO producer", "IDMP producer id")
+)
+
+// parseXAdd parses the options and the ID of XADD, and returns the arguments after them.
+func (o *streamAdd) parseXAdd(c *Ctx) (fields [][]byte, bad errorText) {
+	r := xaddGrammar.Read(c.Args[2:])
+	if bad = o.readOptions(&r); bad == "" && len(r.Rest) > 0 {
+		fields, bad = r.Rest[1:], o.parseID(r.Rest[0])
+	}
+	if bad != "" {
+		return nil, bad
+	}
+	return fields, o.limitTrim(c, r.Has("LIMIT"))
+}
+
+func (o *streamAdd) parseXTrim(c *Ctx) errorText {
+	r := xtrimGrammar.Read(c.Args[2:])
+	if bad := endOfOptions(&r, o.readOptions(&r)); bad != "" {
+		return bad
+	}
+	if !o.trims && o.trim.Limit == 0 {
+		return msgTrimNone
+	}
+	return o.limitTrim(c, r.Has("LIMIT"))
+}
+
+func (o *streamAdd) readOptions(r *option.Reader) (bad errorText) {
+	for bad == "" && r.Next() {
+		switch r.Word {
+		case "NOMKSTREAM":
 			o.noMkStream = true
-		case xadd && (more && isWord(args[i], "idmpauto") || i+2 < len(args) && isWord(args[i], "idmp")):
-			if i, bad = o.from.parse(args, i); bad != "" {
-				return o, bad
-			}
-		case xadd:
-			if o.id, o.hasSeq, bad = streamAutoIDArg(args[i], 0, true); bad != "" {
-				return o, bad
-			}
-			if o.from.producer != nil {
-				return o, msgProducerID
-			}
-			break loop
-		default:
-			return o, msgSyntax
+		case "KEEPREF", "DELREF", "ACKED":
+			o.refs = refsWord([]byte(r.Word))
+		case "IDMPAUTO", "IDMP":
+			bad = o.from.parse(r.Values)
+		case "MAXLEN", "MINID":
+			bad = o.parseThreshold(r)
+		case "LIMIT":
+			var limit int64
+			limit, bad = intAtLeast(r.Values[0], 0, msgTrimLimit)
+			o.trim.Limit = int(limit)
 		}
 	}
+	return bad
+}
 
-	o.at = i
-	switch {
-	case limit != 0 && !o.trims:
-		return o, msgTrimNoStrategy
-	case !xadd && !o.trims:
-		return o, msgTrimNone
-	case limited && !o.trim.Approx:
-		return o, msgTrimExact
+// parseThreshold parses [=|~] threshold.
+func (o *streamAdd) parseThreshold(r *option.Reader) (bad errorText) {
+	if o.trims {
+		return msgTrimBoth
+	}
+	o.trims, o.trim.ByID = true, r.Word == "MINID"
+	if operator := string(clip(r.Values[0], 2)); (operator == "=" || operator == "~") && len(r.Rest) > 0 {
+		o.trim.Approx = operator == "~"
+		r.Extend(1)
 	}
 
-	o.limitTrim(c.Limits().StreamEntries, limited, limit)
-	return o, ""
+	threshold := r.Values[len(r.Values)-1]
+	if o.trim.ByID {
+		o.trim.MinID, bad = streamIDArg(threshold, 0)
+		return bad
+	}
+	length, bad := intAtLeast(threshold, 0, msgTrimMaxLen)
+	o.trim.MaxLen = int(length)
+	return bad
+}
+
+func (o *streamAdd) parseID(b []byte) (bad errorText) {
+	if string(clip(b, 2)) == "*" {
+		o.auto = true
+		return ""
+	}
+	if o.id, o.hasSeq, bad = streamAutoIDArg(b, 0, true); bad == "" && o.from.producer != nil {
+		return msgProducerID
+	}
+	return bad
 }
 
 // limitTrim sets what an approximate trim may do: it removes whole nodes, and a limited number of
-// entries at once.
-func (o *streamAdd) limitTrim(node int, limited bool, limit int64) {
-	o.trim.Node = node
+// entries at once. Only such a trim may have a LIMIT.
+func (o *streamAdd) limitTrim(c *Ctx, hasLimit bool) errorText {
 	switch {
-	case limited:
-		o.trim.Limit = int(limit)
-	case node <= 0:
-		o.trim.Limit = 10_000
-	default:
-		o.trim.Limit = min(100*node, 1_000_000)
+	case o.trim.Approx:
+		o.trim.Node = c.Limits().StreamEntries
+		if !hasLimit {
+			o.trim.Limit = cmp.Or(100*min(o.trim.Node, 10_000), 10_000)
+		}
+	case o.trim.Limit > 0 && !o.trims:
+		return msgTrimNoStrategy
+	case hasLimit:
+		return msgTrimExact
 	}
-}
-
-// parseTrim parses MAXLEN or MINID at position i. It returns the position of the last argument that
-// it used.
-func (o *streamAdd) parseTrim(args [][]byte, i int) (last int, bad errorText) {
-	if o.trims {
-		return i, msgTrimBoth
-	}
-	o.trims = true
-	o.trim.ByID = isWord(args[i], "minid")
-	i++
-	if i+1 < len(args) && len(args[i]) == 1 && (args[i][0] == '~' || args[i][0] == '=') {
-		o.trim.Approx = args[i][0] == '~'
-		i++
-	}
-	if o.trim.ByID {
-		o.trim.MinID, bad = streamIDArg(args[i], 0)
-		return i, bad
-	}
-	n, bad := intArg(args[i])
-	if bad == "" && n < 0 {
-		bad = msgTrimMaxLen
-	}
-	o.trim.MaxLen = int(n)
-	return i, bad
+	return ""
 }
 
 // planXAdd plans XADD: the new entry with its ID, then the trim.
 func planXAdd(c *Ctx) {
-	o, bad := parseStreamAdd(c, true)
-	fields := c.Args[min(o.at+1, len(c.Args)):]
+	var o streamAdd
+	fields, bad := o.parseXAdd(c)
 	switch {
 	case bad != "":
 	case len(fields) < 2 || len(fields)%2 != 0:
@@ -250,8 +251,8 @@ func emitTrim(c *Ctx, key []byte, s state.Stream, t state.StreamTrim, extra stat
 }
 
 func planXTrim(c *Ctx) {
-	o, bad := parseStreamAdd(c, false)
-	if bad != "" {
+	var o streamAdd
+	if bad := o.parseXTrim(c); bad != "" {
 		c.W.Error(bad)
 		return
 	}

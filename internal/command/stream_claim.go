@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/base/option"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
@@ -103,57 +104,45 @@ func streamNumber(b []byte, text errorText) (int64, errorText) {
 	return n, ""
 }
 
-// parse parses the arguments of XCLAIM after the consumer. The IDs end at the first word that is
-// not an ID.
-func (o *claimOptions) parse(c *Ctx) (bad errorText) {
-	args := c.Args
-	if o.minIdle, bad = streamNumber(args[4], msgClaimMinIdle); bad != "" {
-		return bad
-	}
-	o.minIdle = max(o.minIdle, 0)
+var xclaimGrammar = option.New("IDLE ms", "TIME unix-ms", "RETRYCOUNT count", "FORCE", "JUSTID", "LASTID id")
 
-	i := 5
-	for ; i < len(args); i++ {
-		id, bad := streamIDArg(args[i], 0)
-		if bad != "" {
+// parse parses min-idle id... [options]. The options begin with the first argument that is no ID.
+func (o *claimOptions) parse(c *Ctx) (bad errorText) {
+	*o = claimOptions{time: c.Now, retry: -1}
+	o.minIdle, bad = streamNumber(c.Args[4], msgClaimMinIdle)
+	for _, arg := range c.Args[5:] {
+		id, notID := streamIDArg(arg, 0)
+		if notID != "" {
 			break
 		}
 		o.ids = append(o.ids, id)
 	}
 
-	o.time, o.retry = -1, -1
-	for ; i < len(args); i++ {
-		more := i+1 < len(args)
-		switch word := args[i]; {
-		case isWord(word, "force"):
-			o.force = true
-		case isWord(word, "justid"):
-			o.justID = true
-		case isWord(word, "idle") && more:
-			i++
-			o.time, bad = streamNumber(args[i], msgClaimIdle)
-			o.time = c.Now - o.time
-		case isWord(word, "time") && more:
-			i++
-			o.time, bad = streamNumber(args[i], msgClaimTime)
-		case isWord(word, "retrycount") && more:
-			i++
-			o.retry, bad = streamNumber(args[i], msgClaimRetry)
-		case isWord(word, "lastid") && more:
-			i++
-			o.last, bad = streamIDArg(args[i], 0)
-		default:
-			bad = "ERR Unrecognized XCLAIM option '" + cString(word) + "'"
-		}
-		if bad != "" {
-			return bad
+	r := xclaimGrammar.Read(c.Args[5+len(o.ids):])
+	for bad == "" && r.Next() {
+		switch r.Word {
+		case "IDLE":
+			var idle int64
+			idle, bad = streamNumber(r.Values[0], msgClaimIdle)
+			o.time = c.Now - idle
+		case "TIME":
+			o.time, bad = streamNumber(r.Values[0], msgClaimTime)
+		case "RETRYCOUNT":
+			o.retry, bad = streamNumber(r.Values[0], msgClaimRetry)
+		case "LASTID":
+			o.last, bad = streamIDArg(r.Values[0], 0)
 		}
 	}
+	if bad == "" && len(r.Rest) > 0 {
+		return "ERR Unrecognized XCLAIM option '" + cString(r.Rest[0]) + "'"
+	}
+	o.force, o.justID = r.Has("FORCE"), r.Has("JUSTID")
 
-	if o.time < 0 || o.time > c.Now {
+	// A delivery before 1970 or in the future is no error. It counts as now.
+	if uint64(o.time) > uint64(c.Now) {
 		o.time = c.Now
 	}
-	return ""
+	return bad
 }
 
 // oneMore returns a count of deliveries after one more. The greatest number stays the same,
@@ -288,31 +277,23 @@ type autoClaimOptions struct {
 	justID         bool
 }
 
+var xautoclaimGrammar = option.New("COUNT count", "JUSTID")
+
 func (o *autoClaimOptions) parse(args [][]byte) (bad errorText) {
-	if o.minIdle, bad = streamNumber(args[4], msgAutoMinIdle); bad != "" {
-		return bad
-	}
-	o.minIdle = max(o.minIdle, 0)
-	if o.from, bad = streamStartArg(args[5]); bad != "" {
-		return bad
-	}
 	o.count = 100
-	for i := 6; i < len(args); i++ {
-		switch {
-		case isWord(args[i], "count") && i+1 < len(args):
-			i++
-			n, ok := ParseInt(args[i])
-			if !ok || n < 1 || n > math.MaxInt64/16 {
-				return msgAutoCount
-			}
-			o.count = n
-		case isWord(args[i], "justid"):
+	if o.minIdle, bad = streamNumber(args[4], msgAutoMinIdle); bad == "" {
+		o.minIdle = max(o.minIdle, 0)
+		o.from, bad = streamStartArg(args[5])
+	}
+	r := xautoclaimGrammar.Read(args[6:])
+	for bad == "" && r.Next() {
+		if r.Word == "JUSTID" {
 			o.justID = true
-		default:
-			return msgSyntax
+		} else if o.count, bad = streamNumber(r.Values[0], msgAutoCount); o.count < 1 || o.count >= 1<<59 {
+			bad = msgAutoCount
 		}
 	}
-	return ""
+	return endOfOptions(&r, bad)
 }
 
 // planXAutoClaim plans XAUTOCLAIM key group consumer min-idle start [COUNT n] [JUSTID].

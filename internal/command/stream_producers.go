@@ -34,27 +34,24 @@ type sender struct {
 	auto         bool
 }
 
-// parse parses the option IDMP or IDMPAUTO at position i, and returns the position of its last
-// argument.
-func (x *sender) parse(args [][]byte, i int) (last int, bad errorText) {
+// parse parses the two values of IDMP, or the one of IDMPAUTO.
+func (x *sender) parse(values [][]byte) errorText {
 	again := x.producer != nil
-	x.auto = isWord(args[i], "idmpauto")
-	x.producer = args[i+1]
+	x.producer, x.auto = values[0], len(values) == 1
 	switch {
 	case again:
-		return i, msgProducerTwice
+		return msgProducerTwice
 	case x.auto && len(x.producer) == 0:
-		return i, msgNoAuto
+		return msgNoAuto
 	case x.auto:
-		return i + 1, ""
+		return ""
 	case len(x.producer) == 0:
-		return i, msgNoProducer
+		return msgNoProducer
+	case len(values[1]) == 0:
+		return msgNoProducerID
 	}
-	x.id = args[i+2]
-	if len(x.id) == 0 {
-		return i, msgNoProducerID
-	}
-	return i + 2, ""
+	x.id = values[1]
+	return ""
 }
 
 // fieldsID returns an ID for the fields of an entry. Their order does not matter.

@@ -2,8 +2,10 @@ package command
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/base/option"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
@@ -48,50 +50,40 @@ type streamReadFrom struct {
 	served bool           // an effect was planned that creates the consumer
 }
 
+// xreadGrammar serves XREAD too, which has errors of its own for the options of groups.
+var xreadGrammar = option.New("GROUP group consumer", "COUNT count", "BLOCK ms", "CLAIM ms", "NOACK", "STREAMS key")
+
 func (o *streamRead) parse(c *Ctx) (bad errorText) {
-	args := c.Args
-	for i := 1; i < len(args); i++ {
-		more := len(args) - i - 1
-		switch {
-		case isWord(args[i], "block") && more > 0:
-			i++
-			ms, bad := timeoutArg(args[i], c.Now)
-			if bad != "" {
-				return bad
-			}
-			o.block, o.deadline = true, 0
-			if ms > 0 {
-				o.deadline = c.Now + ms
-			}
-		case isWord(args[i], "count") && more > 0:
-			i++
-			if o.count, bad = intArg(args[i]); bad != "" {
-				return bad
-			}
+	for r := xreadGrammar.Read(c.Args[1:]); bad == "" && r.Next(); {
+		switch r.Word {
+		case "GROUP":
+			o.name, o.consumer = r.Values[0], r.Values[1]
+			bad = o.needsGroup(msgReadGroupOption)
+		case "COUNT":
+			o.count, bad = intArg(r.Values[0])
 			o.count = max(o.count, 0)
-		case isWord(args[i], "streams") && more > 0:
-			return o.parseStreams(c, i+1)
-		case isWord(args[i], "group") && more > 1:
-			if !o.group {
-				return msgReadGroupOption
+		case "BLOCK":
+			o.block = true
+			if o.deadline, bad = timeoutArg(r.Values[0], c.Now); o.deadline > 0 {
+				o.deadline += c.Now
 			}
-			o.name, o.consumer = args[i+1], args[i+2]
-			i += 2
-		case isWord(args[i], "claim") && more > 0:
-			i++
-			if bad = o.parseClaim(args[i]); bad != "" {
-				return bad
-			}
-		case isWord(args[i], "noack"):
-			if !o.group {
-				return msgReadNoAck
-			}
-			o.noAck = true
-		default:
-			return msgSyntax
+		case "CLAIM":
+			bad = o.parseClaim(r.Values[0])
+		case "NOACK":
+			o.noAck, bad = true, o.needsGroup(msgReadNoAck)
+		case "STREAMS":
+			return o.parseStreams(c, len(c.Args)-len(r.Rest)-1)
 		}
 	}
-	return msgSyntax
+	return cmp.Or(bad, msgSyntax)
+}
+
+// needsGroup returns an error unless the command is XREADGROUP.
+func (o *streamRead) needsGroup(bad errorText) errorText {
+	if o.group {
+		return ""
+	}
+	return bad
 }
 
 func (o *streamRead) parseStreams(c *Ctx, at int) errorText {

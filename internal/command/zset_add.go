@@ -3,6 +3,7 @@ package command
 import (
 	"math"
 
+	"github.com/kevydb/kevy/internal/base/option"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
@@ -13,59 +14,45 @@ type zaddOptions struct {
 	nx, xx, gt, lt, ch, incr bool
 }
 
-// parseZAdd parses the options after the key. at is the position of the first score.
-func parseZAdd(args [][]byte) (o zaddOptions, at int, bad errorText) {
-	at = 2
-scan:
-	for ; at < len(args); at++ {
-		switch word := args[at]; {
-		case isWord(word, "nx"):
-			o.nx = true
-		case isWord(word, "xx"):
-			o.xx = true
-		case isWord(word, "ch"):
-			o.ch = true
-		case isWord(word, "incr"):
-			o.incr = true
-		case isWord(word, "gt"):
-			o.gt = true
-		case isWord(word, "lt"):
-			o.lt = true
-		default:
-			break scan
-		}
-	}
+var zaddGrammar = option.New("NX", "XX", "GT", "LT", "CH", "INCR")
 
-	switch n := len(args) - at; {
-	case n == 0 || n%2 != 0:
-		return o, at, msgSyntax
-	case o.nx && o.xx:
-		return o, at, msgZAddNXXX
-	case o.gt && o.nx || o.lt && o.nx || o.gt && o.lt:
-		return o, at, msgZAddGTLT
-	case o.incr && n > 2:
-		return o, at, msgZAddIncrPairs
+// parseZAdd parses the arguments after the key, and returns the pairs of score and member.
+func parseZAdd(args [][]byte) (o zaddOptions, pairs [][]byte, bad errorText) {
+	r := zaddGrammar.Read(args)
+	for r.Next() {
+		// No option has values.
 	}
-	return o, at, ""
+	if r.Word != "" {
+		o = zaddOptions{r.Has("NX"), r.Has("XX"), r.Has("GT"), r.Has("LT"), r.Has("CH"), r.Has("INCR")}
+	}
+	switch n := len(r.Rest); {
+	case n == 0 || n%2 != 0:
+		bad = msgSyntax
+	case o.nx && o.xx:
+		bad = msgZAddNXXX
+	case boolInt(o.nx)+boolInt(o.gt)+boolInt(o.lt) > 1:
+		bad = msgZAddGTLT
+	case o.incr && n > 2:
+		bad = msgZAddIncrPairs
+	}
+	return o, r.Rest, bad
 }
 
 func planZAdd(c *Ctx) {
-	o, at, bad := parseZAdd(c.Args)
+	o, pairs, bad := parseZAdd(c.Args[2:])
 	if bad != "" {
 		c.W.Error(bad)
 		return
 	}
-	planScores(c, o, c.Args[at:])
+	planScores(c, o, pairs)
 }
 
 // planZIncrBy plans ZINCRBY. As in Redis, this is ZADD with INCR. An increment that is spelled like
 // an option of ZADD is read as this option, and the member then lacks a score.
 func planZIncrBy(c *Ctx) {
-	for _, word := range []string{"nx", "xx", "gt", "lt", "ch", "incr"} {
-		if isWord(c.Args[2], word) {
-			c.W.Error(msgSyntax)
-			return
-		}
+	if r := zaddGrammar.Read(c.Args[2:]); r.Next() {
+		c.W.Error(msgSyntax)
+		return
 	}
 	planScores(c, zaddOptions{incr: true}, c.Args[2:])
 }

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"github.com/kevydb/kevy/internal/base/option"
 	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
 )
@@ -26,38 +27,37 @@ type zrange struct {
 	low, top lexBound   // for byLex
 }
 
-// parse parses the arguments after the key of ZRANGE and similar commands: two ends, then options.
-// fixed says that the command already determines the kind and the direction.
-func (r *zrange) parse(args [][]byte, fixed, store bool) (bad errorText) {
+var (
+	zrangeStoreGrammar = option.New("BYSCORE", "BYLEX", "REV", "LIMIT offset count").Once("BYSCORE", "BYLEX").Once("REV")
+	zrangeGrammar      = zrangeStoreGrammar.With("WITHSCORES")
+
+	// zrangeByGrammar is for the commands whose name says the kind and the direction.
+	zrangeByGrammar = option.New("WITHSCORES", "LIMIT offset count")
+)
+
+// parse parses the two ends of a range and the options after them. Mistakes in the options come
+// first.
+func (r *zrange) parse(args [][]byte, grammar option.Grammar) (bad errorText) {
 	r.limit = -1
-	chosen := fixed
-	for i := 2; i < len(args); i++ {
-		switch word := args[i]; {
-		case !store && isWord(word, "withscores"):
-			r.scores = true
-		case isWord(word, "limit") && i+2 < len(args):
-			if r.offset, bad = intArg(args[i+1]); bad == "" {
-				r.limit, bad = intArg(args[i+2])
-			}
-			if bad != "" {
-				return bad
-			}
-			i += 2
-		case !fixed && !r.reverse && isWord(word, "rev"):
-			r.reverse = true
-		case !chosen && isWord(word, "bylex"):
-			r.kind, chosen = byLex, true
-		case !chosen && isWord(word, "byscore"):
-			r.kind, chosen = byScores, true
-		default:
-			return msgSyntax
+	options := grammar.Read(args[2:])
+	for bad == "" && options.Next() {
+		switch options.Word {
+		case "BYSCORE":
+			r.kind = byScores
+		case "BYLEX":
+			r.kind = byLex
+		case "LIMIT":
+			r.offset, r.limit, bad = limitArgs(options.Values)
 		}
 	}
+	r.reverse, r.scores = r.reverse || options.Has("REV"), options.Has("WITHSCORES")
 
-	switch {
-	case r.limit != -1 && r.kind == byRank:
+	switch bad = endOfOptions(&options, bad); {
+	case bad != "":
+		return bad
+	case r.kind == byRank && r.limit != -1:
 		return msgRangeLimit
-	case r.scores && r.kind == byLex:
+	case r.kind == byLex && r.scores:
 		return msgRangeScores
 	}
 	return r.parseEnds(args[0], args[1])
@@ -141,15 +141,17 @@ func (r *zrange) cut(lo, hi int) (int, int) {
 	return lo, lo + int(n)
 }
 
-func planZRange(c *Ctx)           { planRange(c, zrange{}, false) }
-func planZRevRange(c *Ctx)        { planRange(c, zrange{reverse: true}, true) }
-func planZRangeByScore(c *Ctx)    { planRange(c, zrange{kind: byScores}, true) }
-func planZRevRangeByScore(c *Ctx) { planRange(c, zrange{kind: byScores, reverse: true}, true) }
-func planZRangeByLex(c *Ctx)      { planRange(c, zrange{kind: byLex}, true) }
-func planZRevRangeByLex(c *Ctx)   { planRange(c, zrange{kind: byLex, reverse: true}, true) }
+func planZRange(c *Ctx)        { planRange(c, zrange{}, zrangeGrammar) }
+func planZRevRange(c *Ctx)     { planRange(c, zrange{reverse: true}, zrangeByGrammar) }
+func planZRangeByScore(c *Ctx) { planRange(c, zrange{kind: byScores}, zrangeByGrammar) }
+func planZRevRangeByScore(c *Ctx) {
+	planRange(c, zrange{kind: byScores, reverse: true}, zrangeByGrammar)
+}
+func planZRangeByLex(c *Ctx)    { planRange(c, zrange{kind: byLex}, zrangeByGrammar) }
+func planZRevRangeByLex(c *Ctx) { planRange(c, zrange{kind: byLex, reverse: true}, zrangeByGrammar) }
 
-func planRange(c *Ctx, r zrange, fixed bool) {
-	if bad := r.parse(c.Args[2:], fixed, false); bad != "" {
+func planRange(c *Ctx, r zrange, grammar option.Grammar) {
+	if bad := r.parse(c.Args[2:], grammar); bad != "" {
 		c.W.Error(bad)
 		return
 	}
@@ -189,7 +191,7 @@ func writeRange(w *resp.Writer, z *state.ZSet, r *zrange, lo, hi int) {
 
 func planZRangeStore(c *Ctx) {
 	var r zrange
-	if bad := r.parse(c.Args[3:], false, true); bad != "" {
+	if bad := r.parse(c.Args[3:], zrangeStoreGrammar); bad != "" {
 		c.W.Error(bad)
 		return
 	}

@@ -238,12 +238,11 @@ func planZScan(c *Ctx) {
 		return
 	}
 
-	o := scanOptions{count: 10}
 	if !found {
 		c.W.Raw(emptyScan)
 		return
 	}
-	noScores, bad := o.parseZScan(c.Args[3:])
+	o, bad := parseScanOptions(c.Args[3:], zscanGrammar)
 	if bad != "" {
 		c.W.Error(bad)
 		return
@@ -260,7 +259,7 @@ func planZScan(c *Ctx) {
 		n++
 		var text [40]byte
 		switch {
-		case noScores:
+		case o.namesOnly:
 			return
 		case large:
 			c.W.Bulk(appendLongDigits(text[:0], score))
@@ -270,32 +269,6 @@ func planZScan(c *Ctx) {
 		n++
 	})
 	endScan(c, start, n, cursorOf(next))
-}
-
-// parseZScan parses the options of ZSCAN.
-func (o *scanOptions) parseZScan(args [][]byte) (noScores bool, bad errorText) {
-	for i := 0; i < len(args); i++ {
-		switch more := i+1 < len(args); {
-		case isWord(args[i], "count") && more:
-			i++
-			if o.count, bad = intArg(args[i]); bad == "" && o.count < 1 {
-				bad = msgSyntax
-			}
-		case isWord(args[i], "match") && more:
-			i++
-			if o.pattern = args[i]; string(o.pattern) == "*" {
-				o.pattern = nil
-			}
-		case isWord(args[i], "noscores"):
-			noScores = true
-		default:
-			bad = msgSyntax
-		}
-		if bad != "" {
-			return false, bad
-		}
-	}
-	return noScores, ""
 }
 
 // appendLongDigits formats a score with 17 digits, as C's %.17g does. ZSCAN replies so for large

@@ -98,6 +98,7 @@ func (e *Engine) Evicted() uint64 { return e.evictor.evicted.Load() }
 
 // poolSize is how many candidates are kept from one eviction to the next. The more there are, the
 // closer the choice comes to the best of all keys.
+// The pool and its size are Salvatore Sanfilippo's design for Redis.
 const poolSize = 16
 
 // victim is a candidate for eviction. The one with the highest score is deleted first.

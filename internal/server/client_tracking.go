@@ -3,6 +3,7 @@ package server
 import (
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/option"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/server/tracking"
 )
@@ -25,40 +26,39 @@ func registerTracking(r registry) {
 	r["client|trackinginfo"] = clientTrackingInfo
 }
 
-// parseTracking parses the options of CLIENT TRACKING. The table checks whether they fit together.
+var trackingGrammar = option.New("REDIRECT id", "PREFIX prefix", "BCAST", "OPTIN", "OPTOUT", "NOLOOP")
+
+// parseTracking parses what follows CLIENT TRACKING ON or OFF.
 func (s *session) parseTracking(args [][]byte) (o tracking.Options, prefixes []string, bad string) {
-	for i := 0; i < len(args); i++ {
-		more := i+1 < len(args)
-		switch {
-		case isName(args[i], "redirect") && more:
-			i++
-			if o.Redirect != 0 {
-				return o, nil, msgOneRedirect
-			}
-			id, ok := command.ParseInt(args[i])
-			if !ok {
-				return o, nil, msgNotInteger
-			}
-			// This catches only mistakes. The target may still disconnect at any time.
-			if o.Redirect = uint64(id); s.srv.clients.find(o.Redirect) == nil {
-				return o, nil, msgNoRedirect
-			}
-		case isName(args[i], "bcast"):
-			o.Bcast = true
-		case isName(args[i], "optin"):
-			o.OptIn = true
-		case isName(args[i], "optout"):
-			o.OptOut = true
-		case isName(args[i], "noloop"):
-			o.NoLoop = true
-		case isName(args[i], "prefix") && more:
-			i++
-			prefixes = append(prefixes, string(args[i]))
-		default:
-			return o, nil, msgSyntax
+	r := trackingGrammar.Read(args)
+	for bad == "" && r.Next() {
+		switch r.Word {
+		case "REDIRECT":
+			bad = s.parseRedirect(&o, r.Values[0])
+		case "PREFIX":
+			prefixes = append(prefixes, string(r.Values[0]))
 		}
 	}
-	return o, prefixes, ""
+	if bad == "" && len(r.Rest) > 0 {
+		bad = msgSyntax
+	}
+	o.Bcast, o.NoLoop = r.Has("BCAST"), r.Has("NOLOOP")
+	o.OptIn, o.OptOut = r.Has("OPTIN"), r.Has("OPTOUT")
+	return o, prefixes, bad
+}
+
+func (s *session) parseRedirect(o *tracking.Options, arg []byte) (bad string) {
+	id, ok := command.ParseInt(arg)
+	switch {
+	case o.Redirect != 0:
+		return msgOneRedirect
+	case !ok:
+		return msgNotInteger
+	case s.srv.clients.find(uint64(id)) == nil:
+		return msgNoRedirect
+	}
+	o.Redirect = uint64(id)
+	return ""
 }
 
 // clientTracking is CLIENT TRACKING ON|OFF [REDIRECT id] [PREFIX p ...] [BCAST] [OPTIN] [OPTOUT]

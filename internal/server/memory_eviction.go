@@ -41,16 +41,11 @@ func eviction(cfg *config.Config) engine.Eviction {
 	}
 }
 
-// evictionSlice returns how long one command may evict keys, for a value of
-// maxmemory-eviction-tenacity. Up to 10, the time grows in equal steps to half a millisecond.
-// Above, it grows by 15% a step. For 100 there is no limit, which is 0.
+// evictionSlice returns how long one eviction may take. That is half a millisecond at the default
+// tenacity of 10, and doubles with every six points. At 100 there is no limit.
 func evictionSlice(tenacity int) time.Duration {
-	const step = 50 * time.Microsecond
-	switch {
-	case tenacity <= 10:
-		return max(1, time.Duration(tenacity)*step)
-	case tenacity < 100:
-		return time.Duration(float64(10*step) * math.Pow(1.15, float64(tenacity-10)))
+	if tenacity == 100 {
+		return 0
 	}
-	return 0
+	return time.Duration(math.Exp2(float64(tenacity-10)/6) * float64(time.Millisecond/2))
 }

@@ -9,7 +9,7 @@ import (
 
 // LZF compresses a string to literals and references. A byte below 32 is followed by literals, one
 // more than its value. Any other byte begins a reference: 3 bits of length (7 means that another
-// byte of length follows) and 13 bits of distance.
+// byte of length follows) and 13 bits of distance. LZF is by Marc Alexander Lehmann.
 //
 // This implementation finds the same references as Redis, so compressed strings are equal byte for
 // byte. Unlike Redis, it leaves a long string uncompressed if samples of the string hardly shrink.

@@ -15,7 +15,7 @@ var keyAlphabet = []string{
 }
 
 var valueAlphabet = []string{
-	"", "x", "abc", "hello world", "ohmytext", "mynewtext", "\x00\x01\x02", "été", "\r\n",
+	"", "x", "abc", "hello world", "myupload", "upsetload", "\x00\x01\x02", "été", "\r\n",
 	strings.Repeat("v", 43), strings.Repeat("w", 44), strings.Repeat("y", 45),
 	strings.Repeat("0123456789", 30), "rabbits", "abcabcabc",
 }

@@ -155,13 +155,13 @@ func TestBitsAndGeo(t *testing.T) {
 		c.PFAdd(ctx, "p", "a", "b", "a")
 		n, err = c.PFCount(ctx, "p").Result()
 		equal(t, "PFCOUNT", n, err, 2)
-		c.GeoAdd(ctx, "g", &redis.GeoLocation{Name: "Palermo", Longitude: 13.361389, Latitude: 38.115556},
-			&redis.GeoLocation{Name: "Catania", Longitude: 15.087269, Latitude: 37.502669})
-		d, err := c.GeoDist(ctx, "g", "Palermo", "Catania", "km").Result()
-		equal(t, "GEODIST", int(d), err, 166)
+		c.GeoAdd(ctx, "g", &redis.GeoLocation{Name: "Depot", Longitude: 13.418207, Latitude: 38.064931},
+			&redis.GeoLocation{Name: "Kiosk", Longitude: 14.993512, Latitude: 37.548106})
+		d, err := c.GeoDist(ctx, "g", "Depot", "Kiosk", "km").Result()
+		equal(t, "GEODIST", int(d), err, 149)
 		names, err := c.GeoSearch(ctx, "g", &redis.GeoSearchQuery{
 			Longitude: 15, Latitude: 37, Radius: 100, RadiusUnit: "km",
 		}).Result()
-		same(t, "GEOSEARCH", names, err, []string{"Catania"})
+		same(t, "GEOSEARCH", names, err, []string{"Kiosk"})
 	})
 }
