@@ -15,6 +15,7 @@ type Call struct {
 	*consumer
 
 	command command
+	goal    goal
 	err     error     // the reply, if the request is wrong
 	slept   time.Time // when Try has left it asleep; zero: it is awake
 }
@@ -108,6 +109,7 @@ func (c *Call) finish(w *resp.Writer, start int) {
 		w.Error(c.f.reply(c.err))
 	} else {
 		c.noteCaughtUp()
+		c.goal.appendStatus(w, start, &c.at)
 	}
 	c.end()
 }

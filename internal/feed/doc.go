@@ -11,7 +11,7 @@
 //	position.go, start.go           a position as text; the position of now or of a time
 //	merge.go, merge_group.go        the order of groups from several shards; a group's events
 //	group.go                        positions that a node of a replica group does not know yet
-//	event.go                        an event, and the reply
+//	event.go, status.go             an event, and the reply; whether the reply has caught up
 //	source.go                       the feed as package mirror reads it
 //	consumer.go, call.go, client.go a request under way; on an event loop; between two requests
 //	tailer.go, sleepers.go          the one reader of new frames, and whom it wakes

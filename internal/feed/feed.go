@@ -123,6 +123,8 @@ type Caller struct {
 	// Marker returns the newest marker in the logs, or nil. It changes only under the locks of all
 	// shards. Marker may be nil.
 	Marker func() *slot.Marker
+	// Status, if not nil, returns the Status of a reply that has caught up.
+	Status func() Status
 }
 
 // limit restricts a filter to what the caller may see.

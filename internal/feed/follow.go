@@ -22,6 +22,7 @@ type FollowRequest struct {
 	ShortMeta bool // with WithMeta: no checksums, and no metadata that the previous event has
 	WithOld   bool // adds the old values that the log has
 	Functions bool // adds the changes of function libraries
+	Status    bool // adds the Status to the reply
 }
 
 // parseFollow parses the options of FEED.FOLLOW. The request aliases them.
@@ -44,6 +45,8 @@ func (r *FollowRequest) option(name string, rest [][]byte) (_ [][]byte, err erro
 		r.WithOld = true
 	case "WITHFUNCTIONS":
 		r.Functions = true
+	case "WITHSTATUS":
+		r.Status = true
 	case "BLOCK":
 		r.Block, rest, err = parseBlock(rest)
 		return rest, err
@@ -87,7 +90,11 @@ func (f *Feed) NewFollow(args [][]byte, by Caller) Call {
 		err = ErrDisabled
 	}
 	r := f.newFollower(&req, &by, known)
-	return Call{consumer: &r.consumer, command: r, err: err}
+	call := Call{consumer: &r.consumer, command: r, err: err}
+	if req.Status {
+		call.goal = f.goalNow(&r.by)
+	}
+	return call
 }
 
 // Follow answers FEED.FOLLOW. With BLOCK it waits no longer than until ctx ends. REQUIRES:

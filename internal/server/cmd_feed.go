@@ -36,7 +36,7 @@ func feedReadCommand(s *session, args [][]byte) {
 
 func feedFollowCommand(s *session, args [][]byte) {
 	by := s.feedCaller(args)
-	by.Marker = s.srv.eng.Marker
+	by.Marker, by.Status = s.srv.eng.Marker, s.srv.feedStatus
 	if !s.srv.group.on {
 		by.MayLack = s.srv.mayLack
 	} else if !s.multi.running {

@@ -31,3 +31,14 @@ func (srv *Server) upstream() feed.Upstream {
 	}
 	return from
 }
+
+// feedStatus is feed.Caller.Status.
+func (srv *Server) feedStatus() feed.Status {
+	switch {
+	case !srv.eng.IsReplica() && srv.role.Link() == nil:
+		return feed.StatusPrimary
+	case srv.upstream().Stale != "":
+		return feed.StatusStale
+	}
+	return feed.StatusReplica
+}
