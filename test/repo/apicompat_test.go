@@ -31,7 +31,7 @@ const apiFile = "testdata/api.go"
 
 // publicPackages are the packages that programs import, by their paths in the module.
 var publicPackages = []string{
-	"", "/kevyarchive", "/kevyserve", "/kevytest",
+	"", "/kevyarchive", "/kevycache", "/kevyserve", "/kevytest",
 	"/log", "/log/effect", "/mirror", "/resp", "/snapshot", "/state",
 }
 
@@ -179,15 +179,24 @@ func (r *apiRecorder) text(t types.Type) string {
 // object writes what uses one exported name of a package.
 func (r *apiRecorder) object(obj types.Object) {
 	name := r.qualify(obj.Pkg()) + "." + obj.Name()
+
+	// What is generic is recorded for strings.
+	t := obj.Type()
+	if generic, ok := t.(interface{ TypeParams() *types.TypeParamList }); ok && generic.TypeParams().Len() > 0 {
+		n := generic.TypeParams().Len()
+		t, _ = types.Instantiate(nil, t, slices.Repeat([]types.Type{types.Typ[types.String]}, n), false) // checkAPI checks
+		name += "[" + strings.Repeat("string,", n) + "]"
+	}
+
 	switch obj := obj.(type) {
 	case *types.Const:
 		r.constant(name, obj)
 	case *types.Var:
 		r.printf("var _ *%s = &%s", r.text(obj.Type()), name)
 	case *types.Func:
-		r.printf("var _ %s = %s", r.text(obj.Type()), name)
+		r.printf("var _ %s = %s", r.text(t), name)
 	case *types.TypeName:
-		r.typeName(name, obj.Type())
+		r.typeName(name, t)
 	}
 }
 

@@ -15,7 +15,7 @@ const modulePath = "github.com/kevydb/kevy"
 // layers lists the folders from the top to the bottom (DESIGN.md section 2). A package may import
 // the packages of its own folder, and those of the folders below. "" is the embedded store.
 var layers = []string{
-	"cmd/kevy", "internal/cli", "internal/daemon", "kevytest", "kevyserve", "kevyarchive",
+	"cmd/kevy", "internal/cli", "internal/daemon", "kevytest", "kevyserve", "kevyarchive", "kevycache",
 	"internal/server", "internal/migrate", "",
 	"internal/loan", "internal/cluster", "internal/history", "internal/replica", "internal/script", "internal/engine",
 	"internal/relay", "mirror", "internal/command", "internal/feed", "internal/replgroup", "internal/bench",
@@ -39,6 +39,7 @@ var onlyImports = []importRule{
 		"an interpreter knows nothing of kevy",
 	},
 	{"internal/bench", clientsOnly, "a benchmark treats kevy as it treats the other servers"},
+	{"kevycache", clientsOnly, "a program with a cache links no store"},
 	{"internal/server/console", clientsOnly, "the console may do only what its user's commands may"},
 	{
 		"internal/history/undo/rules",
@@ -257,7 +258,7 @@ func TestRequiredLibraries(t *testing.T) {
 func TestPublicPackagesLinkNoServerLibrary(t *testing.T) {
 	t.Chdir(moduleRoot)
 	public := []string{
-		".", "./mirror", "./kevytest", "./kevyserve", "./kevyarchive",
+		".", "./mirror", "./kevytest", "./kevyserve", "./kevyarchive", "./kevycache",
 		"./log/...", "./state", "./snapshot", "./resp", "./internal/server",
 	}
 	out, err := exec.Command("go", append([]string{"list", "-deps"}, public...)...).Output()

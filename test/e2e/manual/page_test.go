@@ -240,7 +240,7 @@ func manualPages(t *testing.T) []string {
 }
 
 // ownTests are the pages whose commands another test than TestManual runs.
-var ownTests = []string{"README.md", benchmarksPage}
+var ownTests = []string{"README.md", benchmarksPage, "docs/guides/cache.md"}
 
 // runsMake finds the command that compiles kevy and its dependencies again, with the CPU profile.
 var runsMake = regexp.MustCompile(`(?m)^make *(#.*)?$`)

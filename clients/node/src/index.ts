@@ -1,0 +1,3 @@
+export { Cache, type CacheOptions } from './cache';
+export { follow, followBuffer, type Batch, type FeedEvent, type FollowOptions } from './follow';
+export type { Stats } from './table';

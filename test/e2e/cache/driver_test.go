@@ -1,0 +1,84 @@
+package cache
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/kevydb/kevy/internal/testkit/proc"
+)
+
+var drivers = []string{"./driver", "node driver.mjs", "python3 driver.py threads", "python3 driver.py asyncio"}
+
+// driver is a process with a cache.
+type driver struct {
+	name    string
+	in      io.Writer
+	ended   chan struct{}
+	lastID  atomic.Int64
+	pending sync.Map // channels for its lines, by id
+
+	reads, hits atomic.Int64
+	invalidated sync.Map // by key: when the last finished invalidate had begun
+	violation   atomic.Pointer[string]
+}
+
+func startDriver(t *testing.T, host proc.Host, dir, command, url string) *driver {
+	var log proc.Output
+	ctx, stop := context.WithCancel(context.Background())
+	cmd := shell(ctx, dir, fmt.Sprint("exec ", command, " ", url, " ", limit.Milliseconds()))
+	cmd.Stderr = &log
+	in, err := cmd.StdinPipe()
+	must(t, err)
+	out, err := cmd.StdoutPipe()
+	must(t, err)
+	must(t, host.Do(cmd.Start))
+
+	d := &driver{name: command, in: in, ended: make(chan struct{})}
+	go func() {
+		defer close(d.ended)
+		for lines := bufio.NewScanner(out); lines.Scan(); {
+			words := strings.SplitN(lines.Text(), " ", 3)
+			waiting, _ := d.pending.Load(words[1])
+			waiting.(chan []string) <- words
+		}
+	}()
+	t.Cleanup(func() {
+		stop()
+		_ = cmd.Wait()
+		t.Logf("%s: %d reads, %d hits", d.name, d.reads.Load(), d.hits.Load())
+		if text := log.String(); t.Failed() {
+			t.Log(text[max(0, len(text)-1000):])
+		}
+	})
+	return d
+}
+
+// call runs get or invalidate, and returns the result.
+func (d *driver) call(verb, key string, load func() string) string {
+	id, lines := fmt.Sprint(d.lastID.Add(1)), make(chan []string, 1)
+	d.pending.Store(id, lines)
+	defer d.pending.Delete(id)
+	fmt.Fprintln(d.in, verb, id, key)
+	for {
+		select {
+		case <-d.ended:
+			return "the driver has ended"
+		case words := <-lines:
+			if words[0] == "done" {
+				return words[2]
+			}
+			fmt.Fprintln(d.in, "loaded", id, load())
+		}
+	}
+}
+
+// convict keeps the first violation.
+func (d *driver) convict(format string, args ...any) {
+	d.violation.CompareAndSwap(nil, new(d.name+": "+fmt.Sprintf(format, args...)))
+}
