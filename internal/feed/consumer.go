@@ -26,7 +26,8 @@ type consumer struct {
 	f       *Feed
 	by      Caller
 	filter  *Filter
-	follows bool // FEED.FOLLOW
+	follows bool  // FEED.FOLLOW
+	sieve   sieve // of its prefixes; empty for FEED.READ
 
 	// The request has found nothing before at. For FEED.READ, at has only the shard firstShard.
 	at         position
@@ -90,7 +91,8 @@ func (c *consumer) concerns(shard int, f *log.Frame) bool {
 }
 
 func (c *consumer) concernsAny(shard int, r run) bool {
-	return slices.ContainsFunc(r.frames, func(f keptFrame) bool { return c.concerns(shard, f.Frame) })
+	rest := r.frames[c.sieve.skip(r.frames):]
+	return slices.ContainsFunc(rest, func(f keptFrame) bool { return c.concerns(shard, f.Frame) })
 }
 
 // skipTo moves the request to the ends of v, where it is not beyond them. Neither its position nor

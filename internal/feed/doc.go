@@ -16,6 +16,7 @@
 //	consumer.go, call.go, client.go a request under way; on an event loop; between two requests
 //	tailer.go, sleepers.go          the one reader of new frames, and whom it wakes
 //	recent.go, lanes.go             new frames in memory; taking turns at the log's files
+//	sieve.go                        passes recent frames of other prefixes quickly
 //
 // The packages in this folder:
 //

@@ -68,7 +68,7 @@ func (f *Feed) newFollower(req *FollowRequest, by *Caller, known knownPosition) 
 	r := &follower{req: *req}
 	by.limit(&r.req.Filter)
 	r.begin(f, by, &r.req.Filter, req.Block)
-	r.follows = true
+	r.follows, r.sieve = true, newSieve(r.req.Prefixes)
 	r.at, r.validIn = known.at, known.dir
 	if known.dir == nil {
 		r.at, _ = parsePosition(req.Position) // start reports the error
@@ -128,7 +128,7 @@ func (r *follower) reply(ctx context.Context, w *resp.Writer) error {
 }
 
 // cost implements command.
-func (r *follower) cost(v *recent) (int64, bool) { return v.behind(&r.at, r.validIn == v.dir) }
+func (r *follower) cost(v *recent) (int64, bool) { return v.behind(&r.at, r.validIn == v.dir, r.sieve) }
 
 // replyFrom implements command.
 func (r *follower) replyFrom(v *recent, w *resp.Writer) (done bool, err error) {

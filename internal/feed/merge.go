@@ -40,7 +40,7 @@ type merge struct {
 type source struct {
 	log  *log.Log
 	r    frameReader // nil while the merge yields
-	run  run         // what r reads, if the frames are in memory
+	run  sievedRun   // what r reads, if the frames are in memory
 	head *log.Frame  // read and not taken yet; nil if there is none
 }
 
@@ -125,7 +125,7 @@ func (m *merge) openShards() error {
 		s := &m.shards[i]
 		s.log = m.dir.Log(i)
 		if m.recent != nil {
-			s.run = m.recent.shards[i].from(p.next.Offset)
+			s.run = sievedRun{m.recent.shards[i].from(p.next.Offset), m.sieve}
 			s.r, marks[i] = &s.run, mark{next: p.next.Cursor, sum: s.run.sum}
 			continue
 		}

@@ -36,6 +36,8 @@ type keptFrame struct {
 	*log.Frame
 
 	costBefore int64
+	head       keyHead
+	alone      bool // see standsAlone
 }
 
 func (r *run) next() log.Cursor {
@@ -44,7 +46,7 @@ func (r *run) next() log.Cursor {
 
 // add appends a frame of size bytes, and drops the oldest ones until the run costs at most limit.
 func (r *run) add(f *log.Frame, size int, limit int64) {
-	r.frames = append(r.frames, keptFrame{f, r.cost})
+	r.frames = append(r.frames, keptFrame{f, r.cost, headOf(f.Key), standsAlone(f)})
 	r.cost += int64(size) + frameCost
 	for r.bytes() > limit {
 		*r = r.from(r.first.Offset + 1)
@@ -114,7 +116,7 @@ func (v *recent) after(shard int, c log.Cursor) (rest run, ok bool) {
 
 // behind returns the cost of the frames after a position. ok is as for after. Unless p is known to
 // be valid, its checksums are compared.
-func (v *recent) behind(p *position, valid bool) (bytes int64, ok bool) {
+func (v *recent) behind(p *position, valid bool, s sieve) (bytes int64, ok bool) {
 	if p.open != 0 || len(p.shards) != len(v.shards) {
 		return 0, false
 	}
@@ -127,7 +129,7 @@ func (v *recent) behind(p *position, valid bool) (bytes int64, ok bool) {
 		if !ok || (!valid && !at.fits(v.dir, rest.sum)) {
 			return 0, false
 		}
-		bytes += rest.bytes()
+		bytes += s.cost(&rest)
 	}
 	return bytes, true
 }
