@@ -12,18 +12,31 @@ import (
 
 // aboutAccess matches the names that concern access, passwords or TLS. Ignoring such a parameter
 // could leave the server more open than its owner believes.
-var aboutAccess = regexp.MustCompile(`tls|ssl|auth|pass|secret|cert|cipher|crypt|protect|secur|access|ldap|` +
-	`(^|[-.])(acl|user|perm|bind|unixsocket|allowlist|whitelist|denylist|trust)|^(enable|disable)-.*command`)
+var aboutAccess = regexp.MustCompile(`tls|ssl|auth|pass|pwd|secret|cert|cipher|crypt|protect|secur|access|ldap|` +
+	`(^|[-.])(acl|require|user|perm|bind|unixsocket|allowlist|whitelist|denylist|trust)|^(enable|disable)-.*command`)
+
+// ownFamily matches the names that only kevy has. No newer Redis explains an unknown one.
+var ownFamily = regexp.MustCompile(`^(archive|console|feed|history|metrics|snapshot)(-|$)`)
+
+// isSwallowed reports whether a word of a value was evidently meant for the server itself. With
+// "--server-threads 2 redis.conf", ignoring the value would ignore the file and its password.
+func isSwallowed(word string) bool {
+	name, _, _ := strings.Cut(strings.ToLower(strings.TrimLeft(word, "-")), "=")
+	return strings.HasSuffix(word, ".conf") || (word[0] == '-' && slices.Contains(parameterNames(), name))
+}
 
 // typoDistance is how many wrong characters make a name a typing error. Two swapped ones count two.
 const typoDistance = 2
 
 // newerParameter returns a parameter without effect for a name that kevy does not know. It returns
-// nil if the name has to stop the start.
-func newerParameter(name string) *parameter {
+// nil if the name or the value has to stop the start.
+func newerParameter(name, value string) *parameter {
 	name = strings.ReplaceAll(name, "_", "-")
-	near := func(known string) bool { return distance(name, known, typoDistance+1) <= typoDistance }
-	if !plainName.MatchString(name) || aboutAccess.MatchString(name) || slices.ContainsFunc(parameterNames(), near) {
+	near := func(known string) bool {
+		return strings.HasPrefix(known, name) || distance(name, known, typoDistance+1) <= typoDistance
+	}
+	if !plainName.MatchString(name) || aboutAccess.MatchString(name) || ownFamily.MatchString(name) ||
+		slices.ContainsFunc(parameterNames(), near) || slices.ContainsFunc(strings.Fields(value), isSwallowed) {
 		return nil
 	}
 	return &parameter{name: name, unknown: true}
@@ -34,22 +47,24 @@ func newerFlags(args []string) (rest []string, newer []given) {
 	isFlag := func(arg string) bool { return strings.HasPrefix(arg, "--") }
 	known := newFlagSet(new([]given), new(string))
 	for i := 0; i < len(args); i++ {
-		name, _, joined := strings.Cut(strings.Replace(strings.TrimPrefix(args[i], "--"), " ", "=", 1), "=")
-		hasValue := joined || (i+1 < len(args) && !isFlag(args[i+1]))
+		name, value, joined := strings.Cut(strings.Replace(strings.TrimPrefix(args[i], "--"), " ", "=", 1), "=")
+		last := i
+		for last+1 < len(args) && !isFlag(args[last+1]) {
+			last++
+		}
+		hasValue := joined || last > i
 		isPassword := i > 0 && isFlag(args[i-1]) && IsSecret(args[i-1][2:])
 
 		var p *parameter
 		if isFlag(args[i]) && hasValue && !isPassword && name != "help" && known.Lookup(name) == nil {
-			p = newerParameter(strings.ToLower(name))
+			p = newerParameter(strings.ToLower(name), value+" "+strings.Join(args[i+1:last+1], " "))
 		}
 		if p == nil {
 			rest = append(rest, args[i])
 			continue
 		}
 		newer = append(newer, given{parameter: p, where: "flag --" + name})
-		for i+1 < len(args) && !isFlag(args[i+1]) {
-			i++
-		}
+		i = last
 	}
 	return rest, newer
 }

@@ -214,7 +214,7 @@ func (r *confReader) directive(name string, values []string, where string) {
 
 	// A lone word may be the end of a password whose line was broken, and "=" is a sign of TOML.
 	if r.asRedis && g.key == nil && g.parameter == nil && len(values) > 0 && values[0] != "=" {
-		g.parameter = newerParameter(name)
+		g.parameter = newerParameter(name, strings.Join(values, " "))
 	}
 	switch {
 	case g.key == nil && g.parameter == nil:

@@ -28,6 +28,15 @@ func TestUnknownParameters(t *testing.T) {
 		"acl-default-deny yes":   false,
 		"enable-new-command no":  false,
 		"rest-of-a-broken-value": false,
+
+		"archive s3://bucket":             false,
+		"maxmemory-pol allkeys-lru":       false,
+		"archive-bucket backups":          false,
+		"history-days 7":                  false,
+		"requirepwd x":                    false,
+		"config-file redis.conf":          false,
+		"server-threads 2 redis.conf":     false,
+		"server-threads 2 -requirepass x": false,
 	} {
 		file := filepath.Join(t.TempDir(), "redis.conf")
 		if err := os.WriteFile(file, []byte(line+"\nport 7000\n"), 0o600); err != nil {
