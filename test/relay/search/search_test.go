@@ -252,3 +252,13 @@ func TestMappingOfTheUser(t *testing.T) {
 	call(t, "PUT /"+r.Name, `{"mappings": {"properties": {"epoch": {"type": "float"}}}}`)
 	r.WantRefusal(sink.ErrPermanent, "maps the field epoch")
 }
+
+func TestTemplateThatIsAddedLater(t *testing.T) {
+	r := open(t)
+	r.MustCheck("").MustClaim("").MustCommit("1", hash(r, "a", `{"title":"boots"}`))
+	call(t, "PUT /"+r.Name+"/_mapping",
+		`{"dynamic_templates": [{"prices": {"path_match": "hash.price*", "mapping": {"type": "double"}}}]}`)
+	r.MustCommit("2", hash(r, "b", `{"due":"2026-03-01","price":"10"}`))
+	r.MustCommit("3", hash(r, "c", `{"due":""}`), hash(r, "d", `{"due":"soon"}`))
+	wantKeys(t, r.Name, "hash.price:>=9 OR text:soon", "b d")
+}

@@ -75,7 +75,7 @@ func (x *index) Claim(ctx context.Context) (string, error) {
 
 	// Documents are written through the alias of a claim. Removing the older aliases fences those
 	// writers.
-	x.writes = 0
+	x.writes, x.checkedFields = 0, 0
 	return x.held.Position, x.takeAlias(ctx)
 }
 

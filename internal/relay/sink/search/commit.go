@@ -62,6 +62,9 @@ func (x *index) write(ctx context.Context, events []sink.Event) error {
 
 		// A bulk leaves when it is full, at the end, and before an event that must see its documents.
 		if len(bulk) > 0 && (!e.Op.HasKey() || len(bulk) >= bulkSize || i == len(events)-1) {
+			if err := x.restoreTemplates(ctx); err != nil {
+				return err
+			}
 			if err := x.sendBulk(ctx, bulk); err != nil {
 				return err
 			}

@@ -55,6 +55,20 @@ func (m *mapping) check(index string) error {
 	return nil
 }
 
+// missingTemplates returns the sink's dynamic templates that the mapping lacks.
+func (m *mapping) missingTemplates() (missing []definitions) {
+	need := func(name, detected string) {
+		if !slices.ContainsFunc(m.Templates, func(t definitions) bool { return t[name] != nil }) {
+			missing = append(missing, definitions{name: fmt.Appendf(nil, asText, detected)})
+		}
+	}
+	need("hash_fields", "string")
+	if m.DateDetection == nil { // it is on by default
+		need("hash_dates", "date")
+	}
+	return missing
+}
+
 // additions returns the request that adds what the mapping lacks, and changes nothing else.
 func (m *mapping) additions() ([]byte, error) {
 	fields := definitions{}
@@ -68,16 +82,7 @@ func (m *mapping) additions() ([]byte, error) {
 	}
 
 	// The server replaces the whole list of templates, and uses the first one that matches.
-	templates := slices.Clone(m.Templates)
-	add := func(name, detected string) {
-		if !slices.ContainsFunc(templates, func(t definitions) bool { return t[name] != nil }) {
-			templates = append(templates, definitions{name: fmt.Appendf(nil, asText, detected)})
-		}
-	}
-	add("hash_fields", "string")
-	if m.DateDetection == nil { // it is on by default
-		add("hash_dates", "date")
-	}
+	templates := slices.Concat(m.Templates, m.missingTemplates())
 	return json.Marshal(struct {
 		Templates  []definitions `json:"dynamic_templates"`
 		Properties definitions   `json:"properties"`
@@ -97,16 +102,36 @@ func (x *index) prepareIndex(ctx context.Context) (*description, error) {
 	if err != nil {
 		return nil, err
 	}
+	return info, x.completeMapping(ctx, &info.Mappings)
+}
 
-	// The field "claim" shows that the index has the sink's mapping.
-	if _, has := info.Mappings.Properties["claim"]; has {
-		return info, nil
+func (x *index) completeMapping(ctx context.Context, m *mapping) error {
+	// The field "claim" shows that the index has the sink's fields.
+	if _, has := m.Properties["claim"]; has && m.missingTemplates() == nil {
+		return nil
 	}
-	body, err := info.Mappings.additions()
+	body, err := m.additions()
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return info, x.do(ctx, request{method: http.MethodPut, index: x.index, path: "/_mapping", body: body}, nil)
+	return x.do(ctx, request{method: http.MethodPut, index: x.index, path: "/_mapping", body: body}, nil)
+}
+
+// restoreTemplates prepares for a bulk with new names of hash fields. A user who adds a dynamic
+// template replaces ours with it. "2026-03-01" would then make a field a date, for good, and the
+// next text in that field would be refused.
+func (x *index) restoreTemplates(ctx context.Context) error {
+	if len(x.fields) == x.checkedFields {
+		return nil
+	}
+	info, err := x.describe(ctx)
+	if err == nil {
+		err = x.completeMapping(ctx, &info.Mappings)
+	}
+	if err == nil {
+		x.checkedFields = len(x.fields)
+	}
+	return err
 }
 
 // createIndex creates the index without a definition, which would override an index template.

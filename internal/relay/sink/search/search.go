@@ -26,6 +26,8 @@ type index struct {
 	held   stored // what this relay wrote last; its claim is 0 before the first Claim
 	writes int64  // in this claim
 	fields hashFields
+
+	checkedFields int // how many of them there were when restoreTemplates last looked
 }
 
 func open(t sink.Target) (sink.Sink, error) {
