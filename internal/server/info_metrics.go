@@ -2,6 +2,7 @@ package server
 
 import (
 	"net"
+	"strings"
 	"time"
 
 	"github.com/kevydb/kevy/internal/cluster/overview"
@@ -15,6 +16,7 @@ func (srv *Server) sample() *metrics.Sample {
 	x := &metrics.Sample{
 		Version: srv.opt.Version, Counters: srv.stats, Engine: srv.eng.Stats(), Net: srv.rs.Stats(), Archive: srv.archived(),
 		Clients: int64(srv.clients.len()), BlockedClients: srv.blocked.Load(), MaxClients: cfg.MaxClients,
+		EvictsAnyKey: strings.HasPrefix(cfg.MaxMemoryPolicy, "allkeys-"), ArchiveInterval: cfg.ArchiveInterval,
 		MaxMemory: cfg.MaxMemory, MemoryResident: memory.Resident(), EvictedKeys: srv.eng.Evicted(),
 		IsReplica: srv.eng.IsReplica(), Link: srv.role.Status().Link, Group: srv.groupStatus(),
 		Incidents:     srv.opt.Incidents.Counts(),

@@ -113,7 +113,9 @@ groups:
           description: kevy verify --deep DIR shows the difference, and prints how to repair it.
 
       - alert: KevyArchiveBehind
-        expr: kevy_archive_lag_seconds > 300 or kevy_archive_lag_seconds == -1
+        expr: >-
+          (kevy_archive_lag_seconds > 300 unless kevy_archive_lag_seconds <= kevy_archive_interval_seconds + 300)
+          or kevy_archive_lag_seconds == -1
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -250,8 +252,11 @@ groups:
           summary: A consumer of the change feed has lost its position, and must read all keys again.
           description: If no flush, crash or failover explains that, enlarge the feed window.
 
+      # A cache is meant to be full, also in a quiet hour. A replica never evicts: its primary does, and has the alert.
       - alert: KevyMemoryNearLimit
-        expr: kevy_memory_used_bytes / (kevy_memory_limit_bytes > 0) > 0.9 unless increase(kevy_evicted_keys_total[1h]) > 0
+        expr: >-
+          kevy_memory_used_bytes / (kevy_memory_limit_bytes > 0) > 0.9
+          unless (increase(kevy_evicted_keys_total[1h]) > 0 or kevy_memory_evicts_any_key == 1 or kevy_replication_link_up)
         for: 5m
         labels: {severity: warning}
         annotations:

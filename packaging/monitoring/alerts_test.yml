@@ -188,6 +188,37 @@ tests:
         exp_samples:
           - {labels: '{alertname="KevyMemoryNearLimit"}', value: 1}
 
+  - name: a full cache in a quiet hour, and the replica of one
+    interval: 30s
+    input_series:
+      - *up
+      - {series: 'kevy_memory_used_bytes{instance="quiet"}', values: 99x20}
+      - {series: 'kevy_memory_limit_bytes{instance="quiet"}', values: 100x20}
+      - {series: 'kevy_memory_evicts_any_key{instance="quiet"}', values: 1x20}
+      - {series: 'kevy_memory_used_bytes{instance="replica"}', values: 99x20}
+      - {series: 'kevy_memory_limit_bytes{instance="replica"}', values: 100x20}
+      - {series: 'kevy_replication_link_up{instance="replica"}', values: 1x20}
+    promql_expr_test:
+      - expr: ALERTS
+        eval_time: 10m
+        exp_samples: []
+
+  - name: hourly archives, of which one is stuck, and a server that does not tell its interval
+    interval: 1m
+    input_series:
+      - *up
+      - {series: 'kevy_archive_lag_seconds{instance="hourly"}', values: 0+60x60 0+60x30}
+      - {series: 'kevy_archive_interval_seconds{instance="hourly"}', values: 3600x90}
+      - {series: 'kevy_archive_lag_seconds{instance="stuck"}', values: 0+60x90}
+      - {series: 'kevy_archive_interval_seconds{instance="stuck"}', values: 3600x90}
+      - {series: 'kevy_archive_lag_seconds{instance="older"}', values: 0+60x90}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 85m
+        exp_samples:
+          - {labels: '{alertname="KevyArchiveBehind", instance="stuck"}', value: 1}
+          - {labels: '{alertname="KevyArchiveBehind", instance="older"}', value: 1}
+
   - name: an upsert topic is not compacted
     interval: 30s
     input_series:

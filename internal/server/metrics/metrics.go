@@ -45,6 +45,8 @@ type Sample struct {
 	ForgetPending int // places that may still have erased values
 
 	Clients, BlockedClients, MaxClients   int64
+	EvictsAnyKey                          bool
+	ArchiveInterval                       time.Duration
 	MemoryUsed, MaxMemory, MemoryResident int64 // bytes
 	EvictedKeys                           uint64
 

@@ -94,6 +94,8 @@ var keysGroup = group{title: "Keys and memory", metrics: []metric{
 		func(x *Sample) int64 { return x.MemoryUsed }),
 	gauge("memory_limit_bytes", "The setting maxmemory, or 0 for no limit.",
 		func(x *Sample) int64 { return x.MaxMemory }),
+	flag("memory_evicts_any_key", "1 if maxmemory-policy is one of allkeys-*, so that full memory refuses no writes.",
+		func(x *Sample) bool { return x.EvictsAnyKey }),
 	gauge("memory_resident_bytes", "Resident memory (RSS) of the process.",
 		func(x *Sample) int64 { return x.MemoryResident }),
 }}
@@ -190,6 +192,8 @@ var archiveGroup = group{
 				}
 				return seconds(x.Archive.LagMS)
 			}),
+		gauge("archive_interval_seconds", "The setting archive-interval. A lag up to it is normal.",
+			func(x *Sample) float64 { return x.ArchiveInterval.Seconds() }),
 		gauge("archive_lag_bytes", "Uncompressed size of the changes that are not in the archive.",
 			func(x *Sample) int64 { return x.Archive.LagBytes }),
 		gauge("archive_bytes", "Size of the archive.",
