@@ -71,3 +71,17 @@ func TestChartOfClusterFeedsItsRelay(t *testing.T) {
 	tier.Full(t)
 	failOver(t, podsOf(t, render(t, production, "--set=cluster.enabled=true,cluster.groups={g1},archive.url=")))
 }
+
+func TestChartKeepsRequestsWithinLimits(t *testing.T) {
+	for values, want := range map[string]string{
+		"resources.limits.memory=1Gi": `requests: cpu: "1" memory: 1Gi`,
+		"resources.limits.cpu=500m":   `requests: cpu: 500m memory: 4Gi`,
+		"resources.limits.memory=8G":  `requests: cpu: "1" memory: 4Gi`,
+		"resources.limits=null":       `requests: cpu: "1" memory: 4Gi`,
+	} {
+		objects := render(t, production, "--set="+values)
+		if !strings.Contains(strings.Join(strings.Fields(objects), " "), want) {
+			t.Errorf("%s: want %s in\n%s", values, want, objects)
+		}
+	}
+}

@@ -68,7 +68,7 @@ relays: {}
 # With auto, helm upgrade keeps the running value until the limit changes, and lowers it only with the limit.
 maxmemory: auto
 resources:
-  requests: {cpu: "1", memory: 4Gi}
+  requests: {cpu: "1", memory: 4Gi} # a request above its limit is lowered to the limit
   limits: {cpu: "2", memory: 6375Mi} # for 2800mb; only snapshots and full resyncs need more than the request
 
 # Further settings, such as KEVY_MAXMEMORY_POLICY: allkeys-lru. They replace the chart's own.

@@ -38,13 +38,30 @@
 
 {{- /* The memory limit in MiB. Takes the values or a container. A server may use far more than its request. */}}
 {{- define "kevy.memoryLimit" -}}
-{{- $size := or ((.resources).limits).memory "6375Mi" | toString }}
+{{- divf (include "kevy.quantity" (or ((.resources).limits).memory "6375Mi")) 0x1p20 | int }}
+{{- end }}
+
+{{- /* The servers' resources. Helm keeps the default request beside a lower limit, and Kubernetes refuses such a pod. */}}
+{{- define "kevy.resources" -}}
+{{- $resources := deepCopy (.Values.resources | default dict) }}
+{{- range $name, $limit := pick ($resources.limits | default dict) "cpu" "memory" }}
+  {{- $request := get ($resources.requests | default dict) $name }}
+  {{- if and $limit $request (gt (include "kevy.quantity" $request | float64) (include "kevy.quantity" $limit | float64)) }}
+    {{- $_ := set $resources.requests $name $limit }}
+  {{- end }}
+{{- end }}
+{{- toYaml $resources }}
+{{- end }}
+
+{{- /* The number that a quantity such as 4Gi or 500m stands for. */}}
+{{- define "kevy.quantity" -}}
+{{- $size := toString . }}
 {{- $units := dict "" 1 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 }}
 {{- $unit := regexFind "[A-Za-z]*$" $size }}
 {{- if not (hasKey $units $unit) }}
-  {{- fail (printf "resources: the memory %s has an unknown unit; write it like 512Mi or 4Gi" $size) }}
+  {{- fail (printf "resources: %s has an unknown unit; write it like 512Mi, 4Gi or 500m" $size) }}
 {{- end }}
-{{- divf (mulf (trimSuffix $unit $size) (get $units $unit)) 0x1p20 | int }}
+{{- mulf (trimSuffix $unit $size) (get $units $unit) }}
 {{- end }}
 
 {{- /* The bytes of a size as kevy reads it, such as 2800mb. A maxmemory of 0 is more than any other. */}}

@@ -57,7 +57,7 @@ spec:
             {{- if $.Values.metrics.enabled }}
             - {name: metrics, containerPort: 9121}
             {{- end }}
-          resources: {{- toYaml $.Values.resources | nindent 12 }}
+          resources: {{- include "kevy.resources" $ | nindent 12 }}
           startupProbe: # fails until the data is in memory
             exec: {command: [/usr/local/bin/kevy, ping]}
             periodSeconds: 5
