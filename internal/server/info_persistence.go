@@ -33,7 +33,7 @@ func (r *report) persistence() {
 		"rdb_last_bgsave_time_sec", secondsOr(data.Tried, data.TookMS),
 		"rdb_current_bgsave_time_sec", secondsOr(data.Running, r.now.UnixMilli()-data.StartedMS),
 		"rdb_saves", data.Count, "rdb_last_cow_size", 0, "rdb_last_load_keys_expired", 0,
-		"rdb_last_load_keys_loaded", r.stats.Loaded, "aof_enabled", 1,
+		"rdb_last_load_keys_loaded", r.stats.Loaded, "aof_enabled", bit(!r.srv.eng.InMemory()),
 		"aof_rewrite_in_progress", bit(rewriting), "aof_rewrite_scheduled", bit(rewrite.Scheduled),
 		"aof_last_rewrite_time_sec", secondsOr(rewrite.Tried, rewrite.TookMS),
 		"aof_current_rewrite_time_sec", secondsOr(rewriting, r.now.UnixMilli()-save.StartedMS),

@@ -291,3 +291,12 @@ func TestBusyStoreIsSampled(t *testing.T) {
 		}
 	}
 }
+
+func TestLibraryIsCovered(t *testing.T) {
+	s := small(t)
+	s.Do(`FUNCTION LOAD '#!lua name=lib\nredis.register_function("f", function() end)'`)
+	s.save()
+	if got := s.after(time.Hour); got.State != OK || got.Share != 1 || s.Libraries() == "" {
+		t.Errorf("%+v with the libraries %q", got, s.Libraries())
+	}
+}

@@ -46,6 +46,9 @@ func TestInMemory(t *testing.T) {
 	runClient(t, kevyAs(t, "redis-cli"), v.port, "-r 2000 -x SET big", strings.Repeat("x", 100_000))
 	v.Lines("SET k good", "FLUSHALL", "PAST.UNDO COMMAND FLUSHALL")
 	v.want("GET k", "good")
+	if got := client.ParseInfo(v.Lines("INFO"))["aof_enabled"]; got != "0" {
+		t.Errorf("aof_enabled is %q, and nothing is on disk", got)
+	}
 	if rss, _ := client.ParseInfo(v.Lines("INFO")).Int("used_memory_rss"); !tier.Race && (rss == 0 || rss > 150<<20) {
 		t.Errorf("the server takes %d bytes", rss)
 	}
