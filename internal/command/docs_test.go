@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"os"
 	"regexp"
+	"strings"
 	"testing"
 )
 
@@ -32,6 +33,8 @@ func TestDocs(t *testing.T) {
 				t.Errorf("%s documents %s, which is no command of the group %s", file, name, group)
 			case doc.Summary == "" || doc.Since == "":
 				t.Errorf("%s: %s needs a summary and since", file, name)
+			case doc.Complexity != "" && !strings.ContainsAny(doc.Complexity, "( "):
+				t.Errorf("%s: the complexity of %s is neither a formula nor a phrase: %s", file, name, doc.Complexity)
 			}
 			delete(missing[group], name)
 		}
