@@ -64,45 +64,31 @@ type expiry struct {
 
 // resolve returns the deadline in unix milliseconds, for the SET family and GETEX. These refuse
 // times that are not positive.
-func (x expiry) resolve(c *Ctx) (int64, errorText) {
-	ms, bad := intArg(x.arg)
-	if bad != "" {
-		return 0, bad
-	}
-	if ms <= 0 || (x.unit == unitSeconds && ms > math.MaxInt64/1000) {
-		return 0, expireTimeError(c.Cmd)
-	}
-	if x.unit == unitSeconds {
-		ms *= 1000
-	}
-	if !x.absolute {
-		if ms > math.MaxInt64-c.Now {
-			return 0, expireTimeError(c.Cmd)
-		}
-		ms += c.Now
-	}
-	return ms, ""
-}
+func (x expiry) resolve(c *Ctx) (int64, errorText) { return x.resolveFrom(c, 1) }
 
 // resolveSigned does what resolve does, for the EXPIRE family, which accepts negative times.
-func (x expiry) resolveSigned(c *Ctx) (int64, errorText) {
-	ms, bad := intArg(x.arg)
-	if bad != "" {
-		return 0, bad
+func (x expiry) resolveSigned(c *Ctx) (int64, errorText) { return x.resolveFrom(c, math.MinInt64) }
+
+// resolveFrom accepts the times from least on whose deadline fits an int64.
+func (x expiry) resolveFrom(c *Ctx, least int64) (int64, errorText) {
+	origin := c.Now
+	if x.absolute {
+		origin = 0
 	}
+	tick, most := int64(1), math.MaxInt64-origin
 	if x.unit == unitSeconds {
-		if ms > math.MaxInt64/1000 || ms < math.MinInt64/1000 {
-			return 0, expireTimeError(c.Cmd)
-		}
-		ms *= 1000
+		tick = 1000
+		least, most = max(least, math.MinInt64/1000), most/1000
 	}
-	if !x.absolute {
-		if ms > math.MaxInt64-c.Now {
-			return 0, expireTimeError(c.Cmd)
-		}
-		ms += c.Now
+
+	n, bad := intArg(x.arg)
+	switch {
+	case bad != "":
+		return 0, bad
+	case n < least || n > most:
+		return 0, expireTimeError(c.Cmd)
 	}
-	return ms, ""
+	return origin + n*tick, ""
 }
 
 // endOfOptions returns the error of a request that must end with its options. bad is the mistake in
