@@ -105,6 +105,8 @@ type Command struct {
 	// KeyFlags, if set, returns the flags of every key of this request. Commands whose key
 	// specification says variable_flags need it.
 	KeyFlags func(args [][]byte) []string
+	// events are its keyspace notifications, where they are not those of its effects.
+	events events
 
 	// The table sets the rest.
 

@@ -125,22 +125,40 @@ func fieldsOf(e *effect.Effect) string {
 // NoteFields notes the fields of a hash that the effect e concerns.
 func (t *Touch) NoteFields(e *effect.Effect) { t.Fields = fieldsOf(e) }
 
-// setters has the commands, besides those in overwrites and byStore, that give a key a new value
-// whatever it had.
-var setters = map[string]bool{
-	"set": true, "getset": true, "setex": true, "psetex": true, "mset": true, "msetex": true,
+// events is the part of a command's row that says what it notifies. With the zero value, each
+// effect sends its own event: see eventOf.
+type events struct {
+	// The event for all effects. A Del then means that the command has removed the last element,
+	// unless it stores a result or makes a key.
+	class EventClass
+	name  string
+
+	source string // the event of the place that a key leaves
+	traits eventTraits
 }
 
-// replaces reports whether the command gives keys new values whatever they had.
-func (c *Command) replaces() bool {
-	_, stores := byStore[c.Name]
-	return stores || setters[c.Name] || overwrites[c.Name]
-}
+type eventTraits uint16
+
+const (
+	setsValue     eventTraits = 1 << iota // it gives a key a new value, whatever the key had
+	storesResult                          // the same, but without a result it removes the key and sends "del"
+	makesKey                              // the same, and Redis sends "new" even if the key existed
+	alsoReads                             // it is a write for which Redis counts missing keys as misses
+	pushesFirst                           // it moves an element, and tells of the push before the pop
+	aboutDeadline                         // a changed deadline is its purpose, and so an event
+	aboutPosition                         // the same for the last ID of a stream or a consumer group
+	trimsStream                           // the entries that it deletes count as trimmed
+	hasNoConsumer                         // the owner that it gives to pending entries is no new consumer
+	silent                                // it has no event
+)
+
+// by reports whether a command with one of the traits has made the touch.
+func (t *Touch) by(traits eventTraits) bool { return t.Cmd != nil && t.Cmd.events.traits&traits != 0 }
 
 // overwritten sends the events for a key that had a value before the command. old is the type of
 // that value, or TypeNone.
 func (t *Touch) overwritten(old state.Type, fn func(Event)) {
-	if old == state.TypeNone || !t.After || t.Cmd == nil || !t.Cmd.replaces() {
+	if old == state.TypeNone || !t.After || !t.by(setsValue|storesResult|makesKey) {
 		return
 	}
 	fn(Event{Class: EventOverwritten, Name: "overwritten", Key: t.Key, DB: t.DB})
@@ -149,28 +167,11 @@ func (t *Touch) overwritten(old state.Type, fn func(Event)) {
 	}
 }
 
-// overwrites has the commands that replace a key by a new one. Redis sends the event "new" even if
-// the key existed.
-var overwrites = map[string]bool{"rename": true, "renamenx": true, "copy": true, "restore": true, "move": true}
-
-// readsToo has the write commands that, as Redis counts, also read keys. Missing keys are misses
-// for them.
-var readsToo = map[string]bool{
-	"getset": true, "getdel": true, "getex": true, "copy": true, "sort": true, "bitop": true, "pfmerge": true,
-	"sinterstore": true, "sunionstore": true, "sdiffstore": true, "zunionstore": true, "zinterstore": true,
-	"zdiffstore":  true,
-	"zrangestore": true, "geosearchstore": true, "georadius": true, "georadiusbymember": true,
-	"xreadgroup": true, "xclaim": true, "xautoclaim": true, "xack": true,
-}
-
 // Reads reports whether keys that the command does not find count as misses.
 func (c *Ctx) Reads() bool {
-	return c.Cmd.Flags&ReadOnly != 0 || readsToo[c.Cmd.Name] ||
-		c.Cmd.Name == "set" && slices.ContainsFunc(c.Args[1:], func(arg []byte) bool { return isWord(arg, "get") })
+	return c.Cmd.Flags&ReadOnly != 0 || c.Cmd.events.traits&alsoReads != 0 ||
+		(c.Cmd.Name == "set" && slices.ContainsFunc(c.Args[1:], func(arg []byte) bool { return isWord(arg, "get") }))
 }
-
-// moves has the commands that pop an element from one list and push it to another.
-var moves = map[string]bool{"lmove": true, "rpoplpush": true, "blmove": true, "brpoplpush": true}
 
 // Events calls fn with the notifications of one command, in Redis's order. REQUIRES: SortTouches
 // has ordered the touches.
@@ -194,11 +195,11 @@ func Events(touches []Touch, fn func(Event)) {
 			old[at] = t.From
 		}
 		if t.Op == effect.Del && !t.Expired && !t.Evicts && touchedLater(touches[i+1:], t) {
-			seen[at] = t.Before && t.Cmd != nil && !overwrites[t.Cmd.Name]
+			seen[at] = t.Before && t.Cmd != nil && !t.by(makesKey)
 			continue // this removal only makes room for a new value, so it has no event
 		}
 
-		if t.After && !seen[at] && (!t.Before || t.Cmd != nil && overwrites[t.Cmd.Name]) {
+		if t.After && !seen[at] && (!t.Before || t.by(makesKey)) {
 			fn(Event{Class: EventNew, Name: "new", Key: t.Key, DB: t.DB})
 		}
 		if from != nil {
@@ -208,7 +209,7 @@ func Events(touches []Touch, fn func(Event)) {
 
 		seen[at] = true
 		class, name := t.event()
-		moved := t.Cmd != nil && overwrites[t.Cmd.Name]
+		moved := t.by(makesKey)
 		if !moved {
 			t.overwritten(old[at], fn)
 		}
@@ -250,7 +251,7 @@ func SortTouches(touches []Touch) {
 		last := touches[n-1]
 		copy(touches[1:], touches)
 		touches[0] = last
-	case moves[touches[0].Cmd.Name]: // the push first
+	case touches[0].by(pushesFirst):
 		pop := slices.IndexFunc(touches, func(t Touch) bool { return t.Op == effect.LPop || t.Op == effect.RPop })
 		if pop >= 0 {
 			first := touches[pop]
@@ -266,13 +267,7 @@ func leaves(t *Touch) string {
 	if t.Op != effect.Del || t.Cmd == nil || t.Expired {
 		return ""
 	}
-	switch t.Cmd.Name {
-	case "rename", "renamenx":
-		return "rename_from"
-	case "move":
-		return "move_from"
-	}
-	return ""
+	return t.Cmd.events.source
 }
 
 // touchedLater reports whether one of the touches is about the key of t.
@@ -291,46 +286,7 @@ type eventName struct {
 	Name  string
 }
 
-// byCommand has the events of commands that always send the same one, whatever effects they plan. A
-// Del of such a command removes everything that the key held. A Del of a command that overwrites a
-// key means that the new value's deadline has passed.
-var byCommand = map[string]eventName{
-	"rename": {EventGeneric, "rename_to"}, "renamenx": {EventGeneric, "rename_to"},
-	"copy": {EventGeneric, "copy_to"}, "restore": {EventGeneric, "restore"}, "move": {EventGeneric, "move_to"},
-	"append": {EventString, "append"}, "setrange": {EventString, "setrange"},
-	"incr": {EventString, "incrby"}, "incrby": {EventString, "incrby"},
-	"decr": {EventString, "incrby"}, "decrby": {EventString, "incrby"},
-	"incrbyfloat": {EventString, "incrbyfloat"},
-	"setbit":      {EventString, "setbit"}, "bitfield": {EventString, "setbit"},
-	"pfadd": {EventString, "pfadd"}, "pfmerge": {EventString, "pfadd"},
-	"ltrim":   {EventList, "ltrim"},
-	"lpop":    {EventList, "lpop"},
-	"rpop":    {EventList, "rpop"},
-	"spop":    {EventSet, "spop"},
-	"srem":    {EventSet, "srem"},
-	"hincrby": {EventHash, "hincrby"}, "hincrbyfloat": {EventHash, "hincrbyfloat"},
-	"zincrby": {EventZSet, "zincr"}, "zrem": {EventZSet, "zrem"},
-	"zremrangebyscore": {EventZSet, "zremrangebyscore"},
-	"zremrangebyrank":  {EventZSet, "zremrangebyrank"},
-	"zremrangebylex":   {EventZSet, "zremrangebylex"},
-	"zpopmin":          {EventZSet, "zpopmin"}, "zpopmax": {EventZSet, "zpopmax"},
-	"bzpopmin": {EventZSet, "zpopmin"}, "bzpopmax": {EventZSet, "zpopmax"},
-}
-
-// byStore has the events of commands that store a result. A command without a result to store
-// removes the key and sends "del".
-var byStore = map[string]eventName{
-	"sort":        {EventList, "sortstore"},
-	"bitop":       {EventString, "set"},
-	"sinterstore": {EventSet, "sinterstore"}, "sunionstore": {EventSet, "sunionstore"},
-	"sdiffstore":  {EventSet, "sdiffstore"},
-	"zunionstore": {EventZSet, "zunionstore"}, "zinterstore": {EventZSet, "zinterstore"},
-	"zdiffstore": {EventZSet, "zdiffstore"}, "zrangestore": {EventZSet, "zrangestore"},
-	"geosearchstore": {EventZSet, "geosearchstore"},
-	"georadius":      {EventZSet, "georadiusstore"}, "georadiusbymember": {EventZSet, "georadiusstore"},
-}
-
-// eventOf has the event of each effect, for commands that are not in the tables above.
+// eventOf has the event of each effect, for commands whose row names none.
 //
 //exhaustive:enforce
 var eventOf = map[effect.Op]eventName{
@@ -367,40 +323,37 @@ func (t *Touch) event() (EventClass, string) {
 		return EventExpired, "expired"
 	case t.Evicts:
 		return EventEvicted, "evicted"
-	case t.Cmd == nil:
+	case t.Cmd == nil || t.by(silent):
 		return 0, ""
 	}
 	if t.Event != "" {
 		return t.named()
 	}
-	if ev, ok := byStore[t.Cmd.Name]; ok && t.Op != effect.Del {
-		return ev.Class, ev.Name
-	}
-	if ev, ok := byCommand[t.Cmd.Name]; ok && !(t.Op == effect.Del && overwrites[t.Cmd.Name]) {
-		if t.Op == effect.HPExpireAt || t.Op == effect.PExpireAt && !overwrites[t.Cmd.Name] {
+	if own := &t.Cmd.events; own.name != "" && (t.Op != effect.Del || !t.by(storesResult|makesKey)) {
+		if t.Op == effect.HPExpireAt || (t.Op == effect.PExpireAt && !t.by(makesKey)) {
 			return 0, "" // the command keeps a deadline that existed before
 		}
-		return ev.Class, ev.Name
+		return own.class, own.name
 	}
 	switch t.Op {
 	case effect.PExpireAt, effect.Persist:
 		return t.deadlineEvent()
 	case effect.XClaim:
-		if t.NewConsumer && t.Cmd.Name != "xnack" {
+		if t.NewConsumer && !t.by(hasNoConsumer) {
 			return EventStream, "xgroup-createconsumer"
 		}
 		return 0, ""
 	case effect.XDel:
-		if t.Cmd.Name == "xtrim" || t.Cmd.Name == "xadd" {
+		if t.by(trimsStream) {
 			return EventStream, "xtrim" // a trim with ACKED has left entries before this one
 		}
 	case effect.XSetID:
-		if t.Cmd.Name == "xsetid" {
+		if t.by(aboutPosition) {
 			return EventStream, "xsetid"
 		}
 		return 0, ""
 	case effect.XGroup:
-		if t.Word == "SETID" && t.Cmd.Name != "xgroup|setid" {
+		if t.Word == "SETID" && !t.by(aboutPosition) {
 			return 0, "" // a read advanced the group's position
 		}
 		return EventStream, "xgroup-" + ascii.Lower(t.Word)
@@ -412,21 +365,17 @@ func (t *Touch) event() (EventClass, string) {
 // deadlineEvent returns the event for setting or removing a deadline. Only commands whose purpose
 // is the deadline send it.
 func (t *Touch) deadlineEvent() (EventClass, string) {
-	switch t.Cmd.Name {
-	case "expire", "pexpire", "expireat", "pexpireat", "getex", "persist":
-		if t.Op == effect.Persist {
-			return EventGeneric, "persist"
-		}
-		return EventGeneric, "expire"
+	switch {
+	case !t.by(aboutDeadline):
+		return 0, ""
+	case t.Op == effect.Persist:
+		return EventGeneric, "persist"
 	}
-	return 0, ""
+	return EventGeneric, "expire"
 }
 
 // named returns the event with the planner's name. Its class is that of the effect.
 func (t *Touch) named() (EventClass, string) {
-	if ev, ok := byStore[t.Cmd.Name]; ok {
-		return ev.Class, t.Event
-	}
 	if t.Op == effect.Del {
 		return namedRemoval[t.Event], t.Event
 	}

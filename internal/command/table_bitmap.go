@@ -8,6 +8,7 @@ var bitmapCommands = []*Command{
 		Categories: "write bitmap slow",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "access", "update"}, BeginIndex: 1, Step: 1}},
 		Plan:       planSetBit,
+		events:     events{class: EventString, name: "setbit"},
 	},
 	{
 		Name: "getbit", Arity: 3, Group: "bitmap",
@@ -39,7 +40,8 @@ var bitmapCommands = []*Command{
 		}, {
 			Flags: []string{"RO", "access"}, BeginIndex: 3, LastKey: -1, Step: 1,
 		}},
-		Plan: planBitOp,
+		Plan:   planBitOp,
+		events: events{class: EventString, name: "set", traits: storesResult | alsoReads},
 	},
 	{
 		Name: "bitfield", Arity: -2, Group: "bitmap",
@@ -51,6 +53,7 @@ var bitmapCommands = []*Command{
 		}},
 		KeyFlags: bitfieldKeyFlags,
 		Plan:     planBitField,
+		events:   events{class: EventString, name: "setbit"},
 	},
 	{
 		Name: "bitfield_ro", Arity: -2, Group: "bitmap",

@@ -49,6 +49,7 @@ var dumpCommands = []*Command{
 		Categories: "keyspace write slow dangerous",
 		KeySpecs:   []KeySpec{{Flags: []string{"OW", "update"}, BeginIndex: 1, Step: 1}},
 		Plan:       planRestore,
+		events:     events{class: EventGeneric, name: "restore", traits: makesKey},
 	},
 	{
 		Name: "restore-asking", Arity: -4, Group: "server",
@@ -56,5 +57,6 @@ var dumpCommands = []*Command{
 		Categories: "keyspace write slow dangerous",
 		KeySpecs:   []KeySpec{{Flags: []string{"OW", "update"}, BeginIndex: 1, Step: 1}},
 		Plan:       planRestore,
+		events:     events{class: EventGeneric, name: "restore", traits: makesKey},
 	},
 }

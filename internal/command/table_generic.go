@@ -74,7 +74,8 @@ var genericCommands = []*Command{
 		}, {
 			Flags: []string{"OW", "update"}, BeginIndex: 2, Step: 1,
 		}},
-		Plan: planRename,
+		Plan:   planRename,
+		events: events{class: EventGeneric, name: "rename_to", source: "rename_from", traits: makesKey},
 	},
 	{
 		Name: "renamenx", Arity: 3, Group: "generic",
@@ -85,7 +86,8 @@ var genericCommands = []*Command{
 		}, {
 			Flags: []string{"OW", "insert"}, BeginIndex: 2, Step: 1,
 		}},
-		Plan: planRenameNX,
+		Plan:   planRenameNX,
+		events: events{class: EventGeneric, name: "rename_to", source: "rename_from", traits: makesKey},
 	},
 	{
 		Name: "copy", Arity: -3, Group: "generic",
@@ -96,7 +98,8 @@ var genericCommands = []*Command{
 		}, {
 			Flags: []string{"OW", "update"}, BeginIndex: 2, Step: 1,
 		}},
-		Plan: planCopy,
+		Plan:   planCopy,
+		events: events{class: EventGeneric, name: "copy_to", traits: makesKey | alsoReads},
 	},
 	{
 		Name: "move", Arity: 3, Group: "generic",
@@ -104,6 +107,7 @@ var genericCommands = []*Command{
 		Categories: "keyspace write fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "access", "update"}, BeginIndex: 1, Step: 1}},
 		Plan:       planMove,
+		events:     events{class: EventGeneric, name: "move_to", source: "move_from", traits: makesKey},
 	},
 	{
 		Name: "expire", Arity: -3, Group: "generic",
@@ -111,6 +115,7 @@ var genericCommands = []*Command{
 		Categories: "keyspace write fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "update"}, BeginIndex: 1, Step: 1}},
 		Plan:       planExpire,
+		events:     events{traits: aboutDeadline},
 	},
 	{
 		Name: "pexpire", Arity: -3, Group: "generic",
@@ -118,6 +123,7 @@ var genericCommands = []*Command{
 		Categories: "keyspace write fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "update"}, BeginIndex: 1, Step: 1}},
 		Plan:       planPExpire,
+		events:     events{traits: aboutDeadline},
 	},
 	{
 		Name: "expireat", Arity: -3, Group: "generic",
@@ -125,6 +131,7 @@ var genericCommands = []*Command{
 		Categories: "keyspace write fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "update"}, BeginIndex: 1, Step: 1}},
 		Plan:       planExpireAt,
+		events:     events{traits: aboutDeadline},
 	},
 	{
 		Name: "pexpireat", Arity: -3, Group: "generic",
@@ -132,6 +139,7 @@ var genericCommands = []*Command{
 		Categories: "keyspace write fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "update"}, BeginIndex: 1, Step: 1}},
 		Plan:       planPExpireAt,
+		events:     events{traits: aboutDeadline},
 	},
 	{
 		Name: "ttl", Arity: 2, Group: "generic",
@@ -169,6 +177,7 @@ var genericCommands = []*Command{
 		Categories: "keyspace write fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "update"}, BeginIndex: 1, Step: 1}},
 		Plan:       planPersist,
+		events:     events{traits: aboutDeadline},
 	},
 	{
 		Name: "object", Arity: -2, Group: "generic",

@@ -46,7 +46,8 @@ var geoCommands = []*Command{
 		}, {
 			Flags: []string{"RO", "access"}, BeginIndex: 2, Step: 1,
 		}},
-		Plan: planGeoSearchStore,
+		Plan:   planGeoSearchStore,
+		events: events{class: EventZSet, name: "geosearchstore", traits: storesResult | alsoReads},
 	},
 	{
 		Name: "georadius", Arity: -6, Group: "geo",
@@ -59,8 +60,9 @@ var geoCommands = []*Command{
 		}, {
 			Flags: []string{"OW", "update"}, Keyword: "STOREDIST", StartFrom: 6, Step: 1,
 		}},
-		Keys: geoStoreKeys,
-		Plan: planGeoRadius,
+		Keys:   geoStoreKeys,
+		Plan:   planGeoRadius,
+		events: events{class: EventZSet, name: "georadiusstore", traits: storesResult | alsoReads},
 	},
 	{
 		Name: "georadius_ro", Arity: -6, Group: "geo",
@@ -80,8 +82,9 @@ var geoCommands = []*Command{
 		}, {
 			Flags: []string{"OW", "update"}, Keyword: "STOREDIST", StartFrom: 5, Step: 1,
 		}},
-		Keys: geoStoreKeys,
-		Plan: planGeoRadiusByMember,
+		Keys:   geoStoreKeys,
+		Plan:   planGeoRadiusByMember,
+		events: events{class: EventZSet, name: "georadiusstore", traits: storesResult | alsoReads},
 	},
 	{
 		Name: "georadiusbymember_ro", Arity: -5, Group: "geo",

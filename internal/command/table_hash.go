@@ -65,6 +65,7 @@ var hashCommands = []*Command{
 		Categories: "write hash fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "access", "update"}, BeginIndex: 1, Step: 1}},
 		Plan:       planHIncrBy,
+		events:     events{class: EventHash, name: "hincrby"},
 	},
 	{
 		Name: "hincrbyfloat", Arity: 4, Group: "hash",
@@ -72,6 +73,7 @@ var hashCommands = []*Command{
 		Categories: "write hash fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "access", "update"}, BeginIndex: 1, Step: 1}},
 		Plan:       planHIncrByFloat,
+		events:     events{class: EventHash, name: "hincrbyfloat"},
 	},
 	{
 		Name: "hkeys", Arity: 2, Group: "hash",

@@ -8,6 +8,7 @@ var hyperloglogCommands = []*Command{
 		Categories: "write hyperloglog fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "insert"}, BeginIndex: 1, Step: 1}},
 		Plan:       planPFAdd,
+		events:     events{class: EventString, name: "pfadd"},
 	},
 	{
 		Name: "pfcount", Arity: -2, Group: "hyperloglog",
@@ -28,7 +29,8 @@ var hyperloglogCommands = []*Command{
 		}, {
 			Flags: []string{"RO", "access"}, BeginIndex: 2, LastKey: -1, Step: 1,
 		}},
-		Plan: planPFMerge,
+		Plan:   planPFMerge,
+		events: events{class: EventString, name: "pfadd", traits: alsoReads},
 	},
 	{
 		Name: "pfdebug", Arity: 3, Group: "hyperloglog",
@@ -36,6 +38,7 @@ var hyperloglogCommands = []*Command{
 		Categories: "write hyperloglog admin slow dangerous",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "access"}, BeginIndex: 2, Step: 1}},
 		Plan:       planPFDebug,
+		events:     events{traits: silent},
 	},
 	{
 		Name: "pfselftest", Arity: 1, Group: "hyperloglog",

@@ -36,6 +36,7 @@ var listCommands = []*Command{
 		Categories: "write list fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "access", "delete"}, BeginIndex: 1, Step: 1}},
 		Plan:       planLPop,
+		events:     events{class: EventList, name: "lpop"},
 	},
 	{
 		Name: "rpop", Arity: -2, Group: "list",
@@ -43,6 +44,7 @@ var listCommands = []*Command{
 		Categories: "write list fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "access", "delete"}, BeginIndex: 1, Step: 1}},
 		Plan:       planRPop,
+		events:     events{class: EventList, name: "rpop"},
 	},
 	{
 		Name: "llen", Arity: 2, Group: "list",
@@ -92,6 +94,7 @@ var listCommands = []*Command{
 		Categories: "write list slow",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "delete"}, BeginIndex: 1, Step: 1}},
 		Plan:       planLTrim,
+		events:     events{class: EventList, name: "ltrim"},
 	},
 	{
 		Name: "lpos", Arity: -3, Group: "list",
@@ -109,7 +112,8 @@ var listCommands = []*Command{
 		}, {
 			Flags: []string{"RW", "insert"}, BeginIndex: 2, Step: 1,
 		}},
-		Plan: planLMove,
+		Plan:   planLMove,
+		events: events{traits: pushesFirst},
 	},
 	{
 		Name: "lmovem", Arity: -5, Group: "list",
@@ -131,7 +135,8 @@ var listCommands = []*Command{
 		}, {
 			Flags: []string{"RW", "insert"}, BeginIndex: 2, Step: 1,
 		}},
-		Plan: planRPopLPush,
+		Plan:   planRPopLPush,
+		events: events{traits: pushesFirst},
 	},
 	{
 		Name: "lmpop", Arity: -4, Group: "list",
@@ -168,7 +173,8 @@ var listCommands = []*Command{
 		}, {
 			Flags: []string{"RW", "insert"}, BeginIndex: 2, Step: 1,
 		}},
-		Plan: planBLMove,
+		Plan:   planBLMove,
+		events: events{traits: pushesFirst},
 	},
 	{
 		Name: "blmovem", Arity: -6, Group: "list",
@@ -190,7 +196,8 @@ var listCommands = []*Command{
 		}, {
 			Flags: []string{"RW", "insert"}, BeginIndex: 2, Step: 1,
 		}},
-		Plan: planBRPopLPush,
+		Plan:   planBRPopLPush,
+		events: events{traits: pushesFirst},
 	},
 	{
 		Name: "blmpop", Arity: -5, Group: "list",

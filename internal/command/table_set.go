@@ -15,6 +15,7 @@ var setCommands = []*Command{
 		Categories: "write set fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "delete"}, BeginIndex: 1, Step: 1}},
 		Plan:       planSRem,
+		events:     events{class: EventSet, name: "srem"},
 	},
 	{
 		Name: "smove", Arity: 4, Group: "set",
@@ -34,6 +35,7 @@ var setCommands = []*Command{
 		Tips:       []string{"nondeterministic_output"},
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "access", "delete"}, BeginIndex: 1, Step: 1}},
 		Plan:       planSPop,
+		events:     events{class: EventSet, name: "spop"},
 	},
 	{
 		Name: "scard", Arity: 2, Group: "set",
@@ -117,8 +119,9 @@ var setCommands = []*Command{
 		}, {
 			Flags: []string{"RO", "access"}, BeginIndex: 2, LastKey: -1, Step: 1,
 		}},
-		Plan: planSInterStore,
-		Work: opInter.work,
+		Plan:   planSInterStore,
+		events: events{class: EventSet, name: "sinterstore", traits: storesResult | alsoReads},
+		Work:   opInter.work,
 	},
 	{
 		Name: "sunion", Arity: -2, Group: "set",
@@ -138,8 +141,9 @@ var setCommands = []*Command{
 		}, {
 			Flags: []string{"RO", "access"}, BeginIndex: 2, LastKey: -1, Step: 1,
 		}},
-		Plan: planSUnionStore,
-		Work: opUnion.work,
+		Plan:   planSUnionStore,
+		events: events{class: EventSet, name: "sunionstore", traits: storesResult | alsoReads},
+		Work:   opUnion.work,
 	},
 	{
 		Name: "sdiff", Arity: -2, Group: "set",
@@ -159,8 +163,9 @@ var setCommands = []*Command{
 		}, {
 			Flags: []string{"RO", "access"}, BeginIndex: 2, LastKey: -1, Step: 1,
 		}},
-		Plan: planSDiffStore,
-		Work: opDiff.work,
+		Plan:   planSDiffStore,
+		events: events{class: EventSet, name: "sdiffstore", traits: storesResult | alsoReads},
+		Work:   opDiff.work,
 	},
 	{
 		Name: "sscan", Arity: -3, Group: "set",

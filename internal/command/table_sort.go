@@ -16,9 +16,10 @@ var sortCommands = []*Command{
 			Flags: []string{"OW", "update"}, Unknown: true, Keyword: "STORE", StartFrom: 2,
 			Notes: "The destination follows the last STORE, which has no fixed position",
 		}},
-		Keys: sortKeys,
-		Plan: planSort,
-		Work: sortWork,
+		Keys:   sortKeys,
+		Plan:   planSort,
+		events: events{class: EventList, name: "sortstore", traits: storesResult | alsoReads},
+		Work:   sortWork,
 	},
 	{
 		Name: "sort_ro", Arity: -2, Group: "generic",

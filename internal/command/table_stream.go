@@ -11,7 +11,8 @@ var streamCommands = []*Command{
 			Flags: []string{"RW", "update"}, BeginIndex: 1, Step: 1,
 			Notes: "MAXLEN and MINID remove entries, so the command does more than insert",
 		}},
-		Plan: planXAdd,
+		Plan:   planXAdd,
+		events: events{traits: trimsStream},
 	},
 	{
 		Name: "xlen", Arity: 2, Group: "stream",
@@ -58,6 +59,7 @@ var streamCommands = []*Command{
 		Tips:       []string{"nondeterministic_output"},
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "delete"}, BeginIndex: 1, Step: 1}},
 		Plan:       planXTrim,
+		events:     events{traits: trimsStream},
 	},
 	{
 		Name: "xsetid", Arity: -3, Group: "stream",
@@ -65,6 +67,7 @@ var streamCommands = []*Command{
 		Categories: "write stream fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "update"}, BeginIndex: 1, Step: 1}},
 		Plan:       planXSetID,
+		events:     events{traits: aboutPosition},
 	},
 	{
 		Name: "xinfo", Arity: -2, Group: "stream",

@@ -36,5 +36,6 @@ var streamEntryCommands = []*Command{
 		Categories: "write stream fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "update"}, BeginIndex: 1, Step: 1}},
 		Plan:       planXNack,
+		events:     events{traits: hasNoConsumer},
 	},
 }

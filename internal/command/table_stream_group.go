@@ -47,6 +47,7 @@ var streamGroupCommands = []*Command{
 				Categories: "write stream slow",
 				KeySpecs:   []KeySpec{{Flags: []string{"RW", "update"}, BeginIndex: 2, Step: 1}},
 				Plan:       planXGroupSetID,
+				events:     events{traits: aboutPosition},
 			},
 		},
 	},
@@ -57,8 +58,9 @@ var streamGroupCommands = []*Command{
 		KeySpecs: []KeySpec{{
 			Flags: []string{"RO", "access"}, Keyword: "STREAMS", StartFrom: 4, LastKey: -1, Step: 1, Limit: 2,
 		}},
-		Keys: streamKeys,
-		Plan: planXReadGroup,
+		Keys:   streamKeys,
+		Plan:   planXReadGroup,
+		events: events{traits: alsoReads},
 	},
 	{
 		Name: "xack", Arity: -4, Group: "stream",
@@ -66,6 +68,7 @@ var streamGroupCommands = []*Command{
 		Categories: "write stream fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "update"}, BeginIndex: 1, Step: 1}},
 		Plan:       planXAck,
+		events:     events{traits: alsoReads},
 	},
 	{
 		Name: "xclaim", Arity: -6, Group: "stream",
@@ -74,6 +77,7 @@ var streamGroupCommands = []*Command{
 		Tips:       []string{"nondeterministic_output"},
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "update"}, BeginIndex: 1, Step: 1}},
 		Plan:       planXClaim,
+		events:     events{traits: alsoReads},
 	},
 	{
 		Name: "xautoclaim", Arity: -6, Group: "stream",
@@ -82,6 +86,7 @@ var streamGroupCommands = []*Command{
 		Tips:       []string{"nondeterministic_output"},
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "delete"}, BeginIndex: 1, Step: 1}},
 		Plan:       planXAutoClaim,
+		events:     events{traits: alsoReads},
 	},
 	{
 		Name: "xpending", Arity: -3, Group: "stream",

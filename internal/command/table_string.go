@@ -12,6 +12,7 @@ var stringCommands = []*Command{
 		}},
 		KeyFlags: setKeyFlags,
 		Plan:     planSet,
+		events:   events{traits: setsValue},
 	},
 	{
 		Name: "get", Arity: 2, Group: "string",
@@ -28,7 +29,8 @@ var stringCommands = []*Command{
 			Flags: []string{"RW", "access", "update"}, BeginIndex: 1, Step: 1,
 			Notes: "A new TTL counts as a write",
 		}},
-		Plan: planGetEx,
+		Plan:   planGetEx,
+		events: events{traits: alsoReads | aboutDeadline},
 	},
 	{
 		Name: "getdel", Arity: 2, Group: "string",
@@ -36,6 +38,7 @@ var stringCommands = []*Command{
 		Categories: "write string fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "access", "delete"}, BeginIndex: 1, Step: 1}},
 		Plan:       planGetDel,
+		events:     events{traits: alsoReads},
 	},
 	{
 		Name: "getset", Arity: 3, Group: "string",
@@ -43,6 +46,7 @@ var stringCommands = []*Command{
 		Categories: "write string fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "access", "update"}, BeginIndex: 1, Step: 1}},
 		Plan:       planGetSet,
+		events:     events{traits: setsValue | alsoReads},
 	},
 	{
 		Name: "setnx", Arity: 3, Group: "string",
@@ -57,6 +61,7 @@ var stringCommands = []*Command{
 		Categories: "write string slow",
 		KeySpecs:   []KeySpec{{Flags: []string{"OW", "update"}, BeginIndex: 1, Step: 1}},
 		Plan:       planSetEx,
+		events:     events{traits: setsValue},
 	},
 	{
 		Name: "psetex", Arity: 4, Group: "string",
@@ -64,6 +69,7 @@ var stringCommands = []*Command{
 		Categories: "write string slow",
 		KeySpecs:   []KeySpec{{Flags: []string{"OW", "update"}, BeginIndex: 1, Step: 1}},
 		Plan:       planPSetEx,
+		events:     events{traits: setsValue},
 	},
 	{
 		Name: "mget", Arity: -2, Group: "string",
@@ -80,6 +86,7 @@ var stringCommands = []*Command{
 		Tips:       []string{"request_policy:multi_shard", "response_policy:all_succeeded"},
 		KeySpecs:   []KeySpec{{Flags: []string{"OW", "update"}, BeginIndex: 1, LastKey: -1, Step: 2}},
 		Plan:       planMSet,
+		events:     events{traits: setsValue},
 	},
 	{
 		Name: "msetnx", Arity: -3, Group: "string",
@@ -94,6 +101,7 @@ var stringCommands = []*Command{
 		Categories: "write string fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "insert"}, BeginIndex: 1, Step: 1}},
 		Plan:       planAppend,
+		events:     events{class: EventString, name: "append"},
 	},
 	{
 		Name: "strlen", Arity: 2, Group: "string",
@@ -122,6 +130,7 @@ var stringCommands = []*Command{
 		Categories: "write string slow",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "update"}, BeginIndex: 1, Step: 1}},
 		Plan:       planSetRange,
+		events:     events{class: EventString, name: "setrange"},
 	},
 	{
 		Name: "incr", Arity: 2, Group: "string",
@@ -129,6 +138,7 @@ var stringCommands = []*Command{
 		Categories: "write string fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "access", "update"}, BeginIndex: 1, Step: 1}},
 		Plan:       planIncr,
+		events:     events{class: EventString, name: "incrby"},
 	},
 	{
 		Name: "decr", Arity: 2, Group: "string",
@@ -136,6 +146,7 @@ var stringCommands = []*Command{
 		Categories: "write string fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "access", "update"}, BeginIndex: 1, Step: 1}},
 		Plan:       planDecr,
+		events:     events{class: EventString, name: "incrby"},
 	},
 	{
 		Name: "incrby", Arity: 3, Group: "string",
@@ -143,6 +154,7 @@ var stringCommands = []*Command{
 		Categories: "write string fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "access", "update"}, BeginIndex: 1, Step: 1}},
 		Plan:       planIncrBy,
+		events:     events{class: EventString, name: "incrby"},
 	},
 	{
 		Name: "decrby", Arity: 3, Group: "string",
@@ -150,6 +162,7 @@ var stringCommands = []*Command{
 		Categories: "write string fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "access", "update"}, BeginIndex: 1, Step: 1}},
 		Plan:       planDecrBy,
+		events:     events{class: EventString, name: "incrby"},
 	},
 	{
 		Name: "incrbyfloat", Arity: 3, Group: "string",
@@ -157,6 +170,7 @@ var stringCommands = []*Command{
 		Categories: "write string fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "access", "update"}, BeginIndex: 1, Step: 1}},
 		Plan:       planIncrByFloat,
+		events:     events{class: EventString, name: "incrbyfloat"},
 	},
 	{
 		Name: "lcs", Arity: -3, Group: "string",

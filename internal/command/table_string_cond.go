@@ -32,6 +32,7 @@ var stringConditionCommands = []*Command{
 		KeySpecs:   []KeySpec{{Flags: []string{"OW", "update"}, BeginIndex: 1, NumKeys: true, Step: 2}},
 		Keys:       msetKeys,
 		Plan:       planMSetEx,
+		events:     events{traits: setsValue},
 	},
 	{
 		Name: "increx", Arity: -2, Group: "string",

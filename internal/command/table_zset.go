@@ -15,6 +15,7 @@ var zsetCommands = []*Command{
 		Categories: "write sortedset fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "access", "update"}, BeginIndex: 1, Step: 1}},
 		Plan:       planZIncrBy,
+		events:     events{class: EventZSet, name: "zincr"},
 	},
 	{
 		Name: "zrem", Arity: -3, Group: "sorted-set",
@@ -22,6 +23,7 @@ var zsetCommands = []*Command{
 		Categories: "write sortedset fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "delete"}, BeginIndex: 1, Step: 1}},
 		Plan:       planZRem,
+		events:     events{class: EventZSet, name: "zrem"},
 	},
 	{
 		Name: "zremrangebyrank", Arity: 4, Group: "sorted-set",
@@ -29,6 +31,7 @@ var zsetCommands = []*Command{
 		Categories: "write sortedset slow",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "delete"}, BeginIndex: 1, Step: 1}},
 		Plan:       planZRemRangeByRank,
+		events:     events{class: EventZSet, name: "zremrangebyrank"},
 	},
 	{
 		Name: "zremrangebyscore", Arity: 4, Group: "sorted-set",
@@ -36,6 +39,7 @@ var zsetCommands = []*Command{
 		Categories: "write sortedset slow",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "delete"}, BeginIndex: 1, Step: 1}},
 		Plan:       planZRemRangeByScore,
+		events:     events{class: EventZSet, name: "zremrangebyscore"},
 	},
 	{
 		Name: "zremrangebylex", Arity: 4, Group: "sorted-set",
@@ -43,6 +47,7 @@ var zsetCommands = []*Command{
 		Categories: "write sortedset slow",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "delete"}, BeginIndex: 1, Step: 1}},
 		Plan:       planZRemRangeByLex,
+		events:     events{class: EventZSet, name: "zremrangebylex"},
 	},
 	{
 		Name: "zpopmin", Arity: -2, Group: "sorted-set",
@@ -50,6 +55,7 @@ var zsetCommands = []*Command{
 		Categories: "write sortedset fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "access", "delete"}, BeginIndex: 1, Step: 1}},
 		Plan:       planZPopMin,
+		events:     events{class: EventZSet, name: "zpopmin"},
 	},
 	{
 		Name: "zpopmax", Arity: -2, Group: "sorted-set",
@@ -57,6 +63,7 @@ var zsetCommands = []*Command{
 		Categories: "write sortedset fast",
 		KeySpecs:   []KeySpec{{Flags: []string{"RW", "access", "delete"}, BeginIndex: 1, Step: 1}},
 		Plan:       planZPopMax,
+		events:     events{class: EventZSet, name: "zpopmax"},
 	},
 	{
 		Name: "zmpop", Arity: -4, Group: "sorted-set",

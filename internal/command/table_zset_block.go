@@ -9,7 +9,8 @@ var zsetBlockingCommands = []*Command{
 		KeySpecs: []KeySpec{{
 			Flags: []string{"RW", "access", "delete"}, BeginIndex: 1, LastKey: -2, Step: 1,
 		}},
-		Plan: planBZPopMin,
+		Plan:   planBZPopMin,
+		events: events{class: EventZSet, name: "zpopmin"},
 	},
 	{
 		Name: "bzpopmax", Arity: -3, Group: "sorted-set",
@@ -18,7 +19,8 @@ var zsetBlockingCommands = []*Command{
 		KeySpecs: []KeySpec{{
 			Flags: []string{"RW", "access", "delete"}, BeginIndex: 1, LastKey: -2, Step: 1,
 		}},
-		Plan: planBZPopMax,
+		Plan:   planBZPopMax,
+		events: events{class: EventZSet, name: "zpopmax"},
 	},
 	{
 		Name: "bzmpop", Arity: -5, Group: "sorted-set",

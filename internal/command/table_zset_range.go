@@ -53,7 +53,8 @@ var zsetRangeCommands = []*Command{
 		}, {
 			Flags: []string{"RO", "access"}, BeginIndex: 2, Step: 1,
 		}},
-		Plan: planZRangeStore,
+		Plan:   planZRangeStore,
+		events: events{class: EventZSet, name: "zrangestore", traits: storesResult | alsoReads},
 	},
 	{
 		Name: "zunion", Arity: -3, Group: "sorted-set",
@@ -100,9 +101,10 @@ var zsetRangeCommands = []*Command{
 		}, {
 			Flags: []string{"RO", "access"}, BeginIndex: 2, NumKeys: true,
 		}},
-		Keys: numberedKeys(2, 1),
-		Plan: planZUnionStore,
-		Work: opUnion.work,
+		Keys:   numberedKeys(2, 1),
+		Plan:   planZUnionStore,
+		events: events{class: EventZSet, name: "zunionstore", traits: storesResult | alsoReads},
+		Work:   opUnion.work,
 	},
 	{
 		Name: "zinterstore", Arity: -4, Group: "sorted-set",
@@ -113,9 +115,10 @@ var zsetRangeCommands = []*Command{
 		}, {
 			Flags: []string{"RO", "access"}, BeginIndex: 2, NumKeys: true,
 		}},
-		Keys: numberedKeys(2, 1),
-		Plan: planZInterStore,
-		Work: opInter.work,
+		Keys:   numberedKeys(2, 1),
+		Plan:   planZInterStore,
+		events: events{class: EventZSet, name: "zinterstore", traits: storesResult | alsoReads},
+		Work:   opInter.work,
 	},
 	{
 		Name: "zdiffstore", Arity: -4, Group: "sorted-set",
@@ -126,8 +129,9 @@ var zsetRangeCommands = []*Command{
 		}, {
 			Flags: []string{"RO", "access"}, BeginIndex: 2, NumKeys: true,
 		}},
-		Keys: numberedKeys(2, 1),
-		Plan: planZDiffStore,
-		Work: opDiff.work,
+		Keys:   numberedKeys(2, 1),
+		Plan:   planZDiffStore,
+		events: events{class: EventZSet, name: "zdiffstore", traits: storesResult | alsoReads},
+		Work:   opDiff.work,
 	},
 }
