@@ -54,6 +54,13 @@ packages: dist
 vet:
 	$(call each_module,$(GO) vet ./...)
 
+# after a command was added: its page of the reference, and the tests that go through the table of commands
+.PHONY: command
+command:
+	TESTS=quick REWRITE=1 $(GO) test ./internal/command -run 'Doc|TestEvery|TestTable|TestOutcomes'
+	TESTS=quick $(GO) test ./internal/testkit/writes ./internal/testkit/gate ./internal/testkit/oracle \
+		./internal/history/undo/rules ./internal/bench/sweep -run 'TestEvery|TestBeforeTyped'
+
 # golangci-lint includes go vet's checks
 lint:
 	@test -z "$$(gofmt -l .)" || { gofmt -l .; exit 1; }

@@ -2,18 +2,28 @@ package command
 
 import (
 	"regexp"
+	"slices"
 	"strconv"
+	"strings"
 	"testing"
+
+	"github.com/kevydb/kevy/internal/testkit/proc"
 )
 
 // startOracle72 starts a redis-server to compare the table with. The table describes Redis 7.2.
 func startOracle72(t *testing.T) *oracle {
-	o := startOracle(t)
-	if o.older("7.2") || !o.older("7.3") {
-		t.Skip("redis-server is", o.version)
-	}
-	return o
+	t.Helper()
+	return oracleAt(t, proc.PeerForTest(t, "redis72"))
 }
+
+func (o *oracle) knows(t *testing.T, c *Command) bool {
+	return o.run(t, words("COMMAND", "LIST", "FILTERBY", "PATTERN", c.Name)) != "*0\r\n"
+}
+
+// extendedSince72 are the commands that have options of newer servers. TestMissingOptions compares
+// these.
+var extendedSince72 = strings.Fields(`set bitop hscan zscan zunion zinter zunionstore zinterstore geosearch
+	geosearchstore xadd xtrim xreadgroup client|kill client|list`)
 
 // prose matches an explanation in COMMAND INFO or COMMAND DOCS, after its name or its version.
 var prose = regexp.MustCompile(
@@ -28,14 +38,17 @@ func TestOracleInfo(t *testing.T) {
 	for _, proto := range []int{2, 3} {
 		o.run(t, words("HELLO", strconv.Itoa(proto)))
 		for _, c := range All() {
-			if c.Group == "feed" || c.Group == "prefix" || len(c.Sub) > 0 {
-				continue // ours, or with subcommands in another order
+			if !o.knows(t, c) || len(c.Sub) > 0 {
+				continue // newer, ours, or with subcommands in another order
 			}
 			for _, what := range []string{"INFO", "DOCS"} {
+				if what == "DOCS" && slices.Contains(extendedSince72, c.Name) {
+					continue
+				}
 				args := words("COMMAND", what, c.Name)
 				want := withoutProse(o.run(t, args))
 				if got := withoutProse(introspect(args, proto)); got != want {
-					t.Errorf("COMMAND %s %s\n got  %.800q\n want %.800q", what, c.Name, got, want)
+					t.Errorf("COMMAND %s %s\n got  %q\n want %q", what, c.Name, got, want)
 				}
 			}
 		}
@@ -46,7 +59,7 @@ func TestOracleInfo(t *testing.T) {
 func TestOracleContainers(t *testing.T) {
 	o := startOracle72(t)
 	for _, c := range TopLevel() {
-		if len(c.Sub) == 0 {
+		if len(c.Sub) == 0 || !o.knows(t, c) {
 			continue
 		}
 		bare := *c
@@ -104,7 +117,7 @@ func TestOracleGetKeys(t *testing.T) {
 	}
 	for _, args := range [][][]byte{
 		words("COMMAND", "LIST", "FILTERBY"), words("COMMAND", "LIST", "x"),
-		words("COMMAND", "LIST", "FILTERBY", "PATTERN", "mse*"),
+		words("COMMAND", "LIST", "FILTERBY", "PATTERN", "lpu*"),
 		words("COMMAND", "LIST", "FILTERBY", "PATTERN", "GE?"),
 		words("COMMAND", "LIST", "FILTERBY", "PATTERN", "nosuch"),
 		words("COMMAND", "LIST", "FILTERBY", "ACLCAT", "nosuch"),

@@ -28,12 +28,10 @@ var others = []string{
 	"LMOVE other2 other10 LEFT RIGHT",
 }
 
-// moreExamples are of commands whose examples log nothing, because these have one database or end
-// with a repetition.
+// moreExamples need several databases.
 var moreExamples = map[string][][]string{
-	"move":                  {{"SET a 1", "MOVE a 1"}, {"RPUSH a 1 2", "EXPIRE a 9", "MOVE a 3"}},
-	"swapdb":                {{"SET a 1", "SWAPDB 1 0"}},
-	"xgroup|createconsumer": {{xadd1, xgroup, "XGROUP CREATECONSUMER a g c"}},
+	"swapdb": {{"SET a 1", "SWAPDB 1 0"}},
+	"move":   {{"RPUSH a 1 2", "EXPIRE a 9", "MOVE a 3"}},
 }
 
 // TestBeforeTyped: a point "before:COMMAND" finds the group that the command has logged. The
@@ -41,7 +39,7 @@ var moreExamples = map[string][][]string{
 // command has examples.
 func TestBeforeTyped(t *testing.T) {
 	found := map[string]int{}
-	for name, scripts := range examples {
+	for name, scripts := range allExamples() {
 		for _, script := range slices.Concat(scripts, moreExamples[name]) {
 			if strings.HasPrefix(script[len(script)-1], "MULTI") || found[name] == 2 && !tier.All(t) {
 				continue

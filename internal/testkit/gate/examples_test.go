@@ -1,8 +1,7 @@
 package gate
 
-// examples has, for every write command of the table, scripts that end with that command. Each line
-// of a script is one command; "now+N" is the clock plus N ms. The gate fails when a write command
-// is missing.
+// examples has special cases of write commands, as scripts that end with the command. Each line of
+// a script is one command; "now+N" is the clock plus N ms.
 var examples = map[string][][]string{
 	"set": {
 		{"SET a 1"},

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/writes"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -32,20 +34,17 @@ func TestEveryWriteHasANumber(t *testing.T) {
 	}
 }
 
-func TestEveryWriteCommandHasExamples(t *testing.T) {
-	for _, c := range command.All() {
-		if c.Plan == nil && !slices.Contains(scriptRows, c.Name) || c.Plan != nil && c.Flags&command.Write == 0 {
-			continue
+// allExamples returns the examples of this package, and that of each command in package writes.
+func allExamples() map[string][][]string {
+	all := maps.Clone(examples)
+	for c, row := range writes.Rows() {
+		var script []string
+		for _, args := range row.Example {
+			script = append(script, "'"+strings.ReplaceAll(strings.Join(args, "' '"), "\n", `\n`)+"'")
 		}
-		if len(examples[c.Name]) == 0 {
-			t.Errorf("write command %q has no example in the equality gate", c.Name)
-		}
+		all[c.Name] = append(slices.Clone(all[c.Name]), script)
 	}
-}
-
-// scriptRows are the rows without a planner that change something.
-var scriptRows = []string{
-	"eval", "evalsha", "fcall", "function|load", "function|delete", "function|flush", "function|restore",
+	return all
 }
 
 func TestEqualityGate(t *testing.T) {
@@ -55,7 +54,7 @@ func TestEqualityGate(t *testing.T) {
 		counts = counts[1:]
 	}
 	for _, shards := range counts {
-		for name, scripts := range examples {
+		for name, scripts := range allExamples() {
 			for i, script := range scripts {
 				t.Run(fmt.Sprintf("%d/%s/%d", shards, name, i), func(t *testing.T) { run(t, shards, script) })
 			}

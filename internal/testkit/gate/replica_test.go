@@ -20,7 +20,7 @@ import (
 func TestReplicaGate(t *testing.T) {
 	tier.Long(t)
 	for _, shards := range []int{1, 3} {
-		for name, scripts := range examples {
+		for name, scripts := range allExamples() {
 			for i, script := range scripts {
 				t.Run(fmt.Sprintf("%d/%s/%d", shards, name, i), func(t *testing.T) { replicate(t, shards, script) })
 			}

@@ -18,7 +18,7 @@ import (
 func TestUndo(t *testing.T) {
 	tier.Long(t)
 	changed := 0
-	for name, scripts := range examples {
+	for name, scripts := range allExamples() {
 		for i, script := range scripts {
 			for _, large := range []bool{false, true} {
 				t.Run(fmt.Sprintf("%s/%d/%v", name, i, large), func(t *testing.T) {

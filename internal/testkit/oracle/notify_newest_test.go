@@ -11,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wire"
+	"github.com/kevydb/kevy/internal/testkit/writes"
 )
 
 // listener is a client that has subscribed to all channels.
@@ -124,6 +125,31 @@ func TestNewestNotifications(t *testing.T) {
 		for i := range conns {
 			conns[i].Close()
 			ears[i].c.Close()
+		}
+	}
+}
+
+// TestEveryExampleNotifiesAsRedis compares the events of each write command that Redis 8.8 has.
+func TestEveryExampleNotifiesAsRedis(t *testing.T) {
+	redis := proc.PeerForTest(t, "redis88", "--notify-keyspace-events", "EAn")
+	kevy := proc.ForTest(t, "--appendfsync", "no", "--notify-keyspace-events", "EAn")
+	conns, ears := []*wire.Conn{dial(t, redis), dial(t, kevy)}, []listener{listen(t, redis), listen(t, kevy)}
+	for c, row := range writes.Rows() {
+		known, err := conns[0].Must("COMMAND", "LIST", "FILTERBY", "PATTERN", c.Name)
+		if err == nil && len(known.Elems) == 0 {
+			continue
+		}
+		var heard [2][]string
+		for i, conn := range conns {
+			for _, args := range slices.Concat([][]string{{"FLUSHALL"}}, row.Example) {
+				if _, err := conn.Must(args...); err != nil {
+					t.Fatal(args, err)
+				}
+			}
+			heard[i] = ears[i].heard(t, len(heard[0]))
+		}
+		if !slices.Equal(heard[0], heard[1]) {
+			t.Errorf("%q\n got  %q\n want %q", row.Example, heard[1], heard[0])
 		}
 	}
 }

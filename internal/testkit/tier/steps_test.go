@@ -76,6 +76,7 @@ func TestEveryTargetHasAStep(t *testing.T) {
 		[]string{"bench", "compare", "failover-resume", "failover-load"}, // these measure
 		[]string{"ci", "full", "soak", "sweeps", "examples"},             // these run steps or other targets
 		[]string{"tour", "drill", "clients", "packages"},                 // a step runs the same script
+		[]string{"command"}, // a part of the quick tier
 	)
 	for _, target := range words(`(?m)^([a-z-]+):`, script(t, "Makefile")) {
 		if !slices.Contains(known, target) {

@@ -49,19 +49,18 @@ func New(o Options) *Generator {
 	maps.Copy(g.vars, o.Vars)
 	unwanted := func(word string) bool { return slices.Contains(o.Without, word) }
 
-	byCommand := formsByCommand()
 	for _, c := range command.All() {
 		if c.Flags&command.Write == 0 || c.Plan == nil || (o.Only != nil && !o.Only(c)) {
 			continue
 		}
-		if byCommand[c] == nil {
+		if Rows()[c].Forms == nil {
 			g.missing = append(g.missing, c.Name)
 		}
 		list := &g.onKeys
 		if len(c.KeySpecs) == 0 {
 			list = &g.onDatabases
 		}
-		for _, form := range byCommand[c] {
+		for _, form := range Rows()[c].Forms {
 			if !slices.ContainsFunc(strings.Fields(form), unwanted) {
 				*list = append(*list, form)
 			}

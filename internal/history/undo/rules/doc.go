@@ -167,7 +167,7 @@
 // took back. What Overwrite has discarded counts as taken back too. Two laws follow: the same undo
 // again changes nothing, and Merge after Keep gives what Merge alone gives. Both laws still have
 // rare exceptions where a transaction stays. testdata/known_exceptions.txt has those that TestLaws
-// finds with -rules.histories 200000.
+// has found, about three in 100,000 histories.
 //
 // A request can also select an earlier undo by its ID. The writes of that "matching undo" are then
 // open. Taking them back puts in force again what their record names. An undo that changes no

@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -10,44 +9,31 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/testkit/forms"
 	"github.com/kevydb/kevy/internal/testkit/reach"
+	"github.com/kevydb/kevy/internal/testkit/writes"
 )
 
 // keyTypes are the first letters of the keys: number, hash, set, sorted set, list and stream.
 const keyTypes = "nhszlx"
 
-// forms has arguments for the write commands, by key type; those of '*' fit all types. K and J are
-// two keys, M is a field or member, N a small number, D a few hundred ms, T a time that far
-// ahead, and S the next second. The forms with a "!" are picked more often, because most rules need
-// several of them to meet on one part.
-var forms = map[byte]string{
-	'n': `!SET K N; !SET K N PXAT T; !INCRBY K N; !DECRBY K N; !APPEND K N; !MSET K N J N; !SET K N NX;
-		!SET K N NX PXAT T; GETEX K PXAT T; GETDEL K; GETSET K N; SETNX K N; SETEX K 1 N; PSETEX K D N;
-		MSETNX K N J N; MSETEX 2 K N J N PXAT T; SETRANGE K 0 N; INCR K; DECR K; INCRBYFLOAT K 0.5;
-		INCREX K BYINT N PXAT T; DELEX K IFNE N; DELIFEQ K N; SETBIT K 7 1; BITOP OR K K J; BITFIELD K SET u2 6 N;
-		PFADD K M; PFMERGE K J; PFDEBUG TODENSE K`,
-	'h': `!HSET K M N; !HSET K M N M N; !HDEL K M; !HINCRBY K M N; !HPEXPIREAT K T FIELDS 1 M; !HSETNX K M N;
-		HMSET K M N; HINCRBYFLOAT K M 0.5; HEXPIRE K 1 FIELDS 1 M; HPEXPIRE K D FIELDS 1 M; HEXPIREAT K S FIELDS 1 M;
-		HPERSIST K FIELDS 1 M; HGETEX K PXAT T FIELDS 1 M; HSETEX K PXAT T FIELDS 1 M N; HGETDEL K FIELDS 1 M`,
-	's': `!SADD K M; !SADD K M M; !SREM K M; !SMOVE K J M; !SPOP K 9;
-		SINTERSTORE K K J; SUNIONSTORE K K J; SDIFFSTORE K K J`,
-	'z': `!ZADD K N M; !ZADD K N M N M; !ZREM K M; !ZINCRBY K N M; !ZPOPMIN K; !ZADD K GT N M;
-		ZREMRANGEBYRANK K 0 0; ZREMRANGEBYSCORE K 0 N; ZREMRANGEBYLEX K - +; ZPOPMAX K; ZMPOP 2 K J MIN;
-		BZPOPMIN K 0; BZPOPMAX K 0; BZMPOP 0 2 K J MAX; ZRANGESTORE K J 0 1; ZUNIONSTORE K 2 K J; ZINTERSTORE K 2 K J;
-		ZDIFFSTORE K 2 K J; GEOADD K N N M; GEOSEARCHSTORE K J FROMMEMBER M BYRADIUS 200 km;
-		GEORADIUS J N N 200 km STORE K; GEORADIUSBYMEMBER J M 200 km STORE K`,
-	'l': `!RPUSH K M; !LPUSH K M M; !LPOP K; !RPOP K; !LREM K 1 M; !LMOVE K J LEFT RIGHT; !LTRIM K 0 1;
-		LPUSHX K M; RPUSHX K M; LSET K 0 M; LINSERT K BEFORE M M; LMOVEM K J LEFT RIGHT COUNT N BULK; RPOPLPUSH K J;
-		LMPOP 2 K J LEFT COUNT N; BLPOP K J 0; BRPOP K J 0; BLMOVE K K LEFT RIGHT 0; BLMOVEM K J RIGHT LEFT 0;
-		BRPOPLPUSH K J 0; BLMPOP 0 1 K RIGHT; SORT J ALPHA STORE K`,
-	'x': `!XADD K * f N; !XADD K * g N; !XTRIM K MAXLEN 1; !XGROUP CREATE K g $;
-		!XGROUP CREATE K g 0 MKSTREAM; !XREADGROUP GROUP g c STREAMS K >;
-		XDEL K 1000-0; XDELEX K DELREF IDS 1 1000-0; XSETID K T; XGROUP CREATECONSUMER K g M;
-		XGROUP DELCONSUMER K g c; XGROUP DESTROY K g; XGROUP SETID K g 0; XACK K g 1000-0; XACKDEL K g IDS 1 1000-0;
-		XNACK K g FAIL IDS 1 1000-0 FORCE; XCLAIM K g M 0 1000-0 FORCE; XAUTOCLAIM K g M 0 0;
-		XCFGSET K IDMP-MAXSIZE N; XIDMPRECORD K p M 1000-0`,
-	'*': `!DEL K; !UNLINK K; !UNLINK K J; !PEXPIREAT K T; !PERSIST K; !RENAME K J; !SET K N;
-		RENAMENX K J; COPY K J REPLACE; EXPIRE K 1; PEXPIRE K D; EXPIREAT K S`,
+// favored has the forms that most rules need, because several of them must meet on one part. Those
+// of '*' fit all types. T is a time a few hundred ms ahead.
+var favored = map[byte]string{
+	'n': "SET k n; SET k n PXAT T; INCRBY k n; DECRBY k n; APPEND k n; MSET k n k n; SET k n NX; SET k n NX PXAT T",
+	'h': "HSET k m n; HSET k m n m n; HDEL k m; HINCRBY k m n; HPEXPIREAT k T FIELDS 1 m; HSETNX k m n",
+	's': "SADD k m; SADD k m m; SREM k m; SMOVE k k m; SPOP k 9",
+	'z': "ZADD k n m; ZADD k n m n m; ZREM k m; ZINCRBY k n m; ZPOPMIN k; ZADD k GT n m",
+	'l': "RPUSH k m; LPUSH k m m; LPOP k; RPOP k; LREM k 1 m; LMOVE k k LEFT RIGHT; LTRIM k 0 1",
+	'x': "XADD k * f n; XADD k * g n; XTRIM k MAXLEN 1; XGROUP CREATE k g $; XGROUP CREATE k g 0 MKSTREAM; " +
+		"XREADGROUP GROUP g c STREAMS k >",
+	'*': "DEL k; UNLINK k; UNLINK k k; PEXPIREAT k T; PERSIST k; RENAME k k; SET k n",
+}
+
+// typeOfGroup says on which keys the commands of a group run.
+var typeOfGroup = map[string]byte{
+	"string": 'n', "bitmap": 'n', "hyperloglog": 'n', "hash": 'h', "set": 's', "sorted-set": 'z', "geo": 'z',
+	"list": 'l', "stream": 'x', "generic": '*',
 }
 
 // withoutForm are the writers that a world can't run: it has one database, and its steps are text.
@@ -60,43 +46,37 @@ func writers() []*command.Command {
 	})
 }
 
-// choices returns the forms of all writers by key type. A form is repeated to give it more weight.
-var choices = sync.OnceValue(func() map[byte][]string {
-	byType := map[byte][]string{}
-	for _, writer := range writers() {
-		for typ, list := range forms {
-			for form := range strings.SplitSeq(list, ";") {
-				form, frequent := strings.CutPrefix(strings.TrimSpace(form), "!")
-				if c, _ := command.Resolve(bytes.Fields([]byte(form))); c != writer {
-					continue
-				}
-				weight := 1
-				if frequent {
-					weight = 8
-				}
-				byType[typ] = append(byType[typ], slices.Repeat([]string{form}, weight)...)
-			}
-		}
+// generators make the writes of each key type, with few values. They leave k, T and S, the next
+// second, to randomCommand.
+var generators = sync.OnceValue(func() map[byte]*writes.Generator {
+	byType, small := map[byte]*writes.Generator{}, forms.Number("", 1, 3)
+	for typ := range favored {
+		byType[typ] = writes.New(writes.Options{
+			Key:     func(*rand.Rand, string) string { return "k" },
+			Only:    func(c *command.Command) bool { return typeOfGroup[c.Group] == typ },
+			Without: []string{"db", "payload", "SPOP"}, // a step must do the same each time
+			Vars: forms.Vars{
+				"m": forms.OneOf("a", "b", "c"), "n": small, "v": small, "x": small, "g": forms.OneOf("g"), "g2": forms.OneOf("g"),
+				"ttl": forms.Phrases("PXAT T"), "sec": forms.OneOf("1"), "ms": forms.OneOf("100", "200", "300", "400"),
+				"past": forms.OneOf("S"), "negative": forms.OneOf("1"), // a world does not delete at once
+				"N": forms.OneOf("*"), "I": forms.OneOf("1000-0"), "trim": forms.Phrases("MAXLEN 2"),
+			},
+		})
 	}
 	return byType
 })
 
-// randomCommand returns a command on the two keys of a type.
+// randomCommand returns a command on the two keys of a type, which it names in turn.
 func randomCommand(r *rand.Rand, typ byte, now int) string {
-	from, k := choices()[[]byte{typ, typ, typ, '*'}[r.IntN(4)]], r.IntN(2)
-	words := strings.Fields(from[r.IntN(len(from))])
+	from, k := forms.Pick(r, typ, typ, typ, '*'), r.IntN(2)
+	words := generators()[from].Next(r)
+	if r.IntN(5) > 0 {
+		words = generators()[from].Spell(r, strings.Split(favored[from], ";")...)
+	}
 	for i, word := range words {
 		switch word {
-		case "K":
-			words[i] = fmt.Sprintf("%c%d", typ, k)
-		case "J":
-			words[i] = fmt.Sprintf("%c%d", typ, 1-k)
-		case "M":
-			words[i] = string(rune('a' + r.IntN(3)))
-		case "N":
-			words[i] = fmt.Sprint(1 + r.IntN(3))
-		case "D":
-			words[i] = fmt.Sprint(100 * (1 + r.IntN(4)))
+		case "k":
+			words[i], k = fmt.Sprintf("%c%d", typ, k), 1-k
 		case "S":
 			words[i] = fmt.Sprint(now/1000 + 1)
 		case "T":
@@ -133,9 +113,17 @@ func randomHistory(seed int) (steps []string) {
 func TestEveryWriterIsReached(t *testing.T) {
 	w, missing := newWorld(t), writers()
 	var lines []string
-	for seed := 0; seed < 50_000 && len(missing) > 0; seed++ {
+	for seed := 0; seed < 500_000 && len(missing) > 0; seed++ {
+		// Only a history that names a missing command is worth running.
+		steps := randomHistory(seed)
+		text := strings.ToLower(strings.Join(steps, " "))
+		named := func(c *command.Command) bool { return strings.Contains(text, strings.ReplaceAll(c.Name, "|", " ")) }
+		if !slices.ContainsFunc(missing, named) {
+			continue
+		}
+
 		w.reset()
-		for _, step := range randomHistory(seed) {
+		for _, step := range steps {
 			for line := range strings.SplitSeq(strings.TrimPrefix(step, "bad "), " & ") {
 				groups, frames := w.groups, len(w.frames)
 				w.run(line)
@@ -148,7 +136,7 @@ func TestEveryWriterIsReached(t *testing.T) {
 	}
 
 	for _, c := range missing {
-		t.Errorf("%s changes no key in random histories: give it arguments in forms", strings.ToUpper(c.Name))
+		t.Errorf("%s changes no key in random histories: see its forms in package writes", strings.ToUpper(c.Name))
 	}
 	reach.AllEffects(t, lines)
 }
