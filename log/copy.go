@@ -3,6 +3,7 @@ package log
 import (
 	"fmt"
 	"io"
+	"sync"
 
 	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/vfs"
@@ -12,8 +13,30 @@ import (
 // if the segment is sealed. To keep the segment from being dropped before it is opened, set a
 // retention pin (SetPin). Only ReadAt is safe for concurrent use.
 type Copy struct {
-	s *segment
-	h *handle
+	s   *segment
+	h   *handle
+	raw io.ReaderAt // the bytes after the header
+}
+
+// newCopy returns the Copy of an open segment. A copy reads a sealed segment once and in order, so
+// it leaves the readers' cache alone.
+func newCopy(s *segment, h *handle) *Copy {
+	if h.view == nil {
+		return &Copy{s, h, h.src}
+	}
+	return &Copy{s, h, &sharedChunkReader{r: chunkReader{view: h.view, memory: new(chunkMemory)}}}
+}
+
+// sharedChunkReader is a chunkReader that is safe for concurrent use.
+type sharedChunkReader struct {
+	mu sync.Mutex
+	r  chunkReader
+}
+
+func (s *sharedChunkReader) ReadAt(p []byte, pos int64) (int, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.r.ReadAt(p, pos)
 }
 
 // OpenCopy opens a segment for copying. ErrGone means that it is not on disk, or not any more.
@@ -24,7 +47,7 @@ func (l *Log) OpenCopy(number uint64) (*Copy, error) {
 			if err != nil {
 				return nil, fmt.Errorf("log: opening segment %d of shard %d: %w", number, l.shard, s.noteDamage(err))
 			}
-			return &Copy{s, h}, nil
+			return newCopy(s, h), nil
 		}
 	}
 	return nil, fmt.Errorf("%w: segment %d of shard %d", ErrGone, number, l.shard)
@@ -50,7 +73,7 @@ func OpenSegment(fsys vfs.FS, dir string, shard int, number uint64) (*Copy, erro
 	if err != nil {
 		return nil, err
 	}
-	return &Copy{seg, h}, nil
+	return newCopy(seg, h), nil
 }
 
 // Size returns the length of the segment in raw bytes.
@@ -72,7 +95,7 @@ func (c *Copy) ReadAt(p []byte, off int64) (n int, err error) {
 			return n, nil
 		}
 	}
-	m, err := c.h.src.ReadAt(p[n:], off+int64(n))
+	m, err := c.raw.ReadAt(p[n:], off+int64(n))
 	return n + m, err
 }
 

@@ -196,7 +196,7 @@ func overlay(b []byte, off int64, what []byte, at int64) {
 // position pos. The range ends before the offset "to". Check returns the raw position after the
 // range, and the checksum of the last frame, or 0 for an empty range. Damage is a *CorruptError.
 func (c *Copy) Check(from Cursor, pos int64, to uint64) (end int64, sum uint32, err error) {
-	st := NewStream(c.h.src, c.h.name, c.s.shard, from, pos, c.s.end.Load())
+	st := NewStream(c.raw, c.h.name, c.s.shard, from, pos, c.s.end.Load())
 	defer st.Close()
 	for st.off < to {
 		if _, err := st.Next(); err != nil {

@@ -45,6 +45,13 @@ func TestChartVariables(t *testing.T) {
 	}
 }
 
+func TestChartWithAnArchiveKey(t *testing.T) {
+	manifests := render(t, production, "--set=archive.existingKeySecret=backup-key")
+	if got := valuesOf(podsOf(t, manifests), "KEVY_ARCHIVE_KEY_FILE"); !slices.Contains(got, "/archive-key/key") {
+		t.Errorf("the key files are %q", got)
+	}
+}
+
 func TestChartWithSecretsThatEndInANewline(t *testing.T) {
 	pods := podsOf(t, render(t, production))
 	users := regexp.MustCompile(`secret-\w+`).ReplaceAllString(valuesOf(pods, "KEVY_USER")[0], "$0\r\n")

@@ -7,6 +7,8 @@ replace github.com/kevydb/kevy => ../..
 require github.com/kevydb/kevy v0.0.0-00010101000000-000000000000
 
 require (
+	filippo.io/age v1.4.0 // indirect
+	filippo.io/hpke v0.4.0 // indirect
 	github.com/BurntSushi/toml v1.6.0 // indirect
 	github.com/RoaringBitmap/roaring/v2 v2.30.0 // indirect
 	github.com/beorn7/perks v1.0.1 // indirect

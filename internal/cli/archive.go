@@ -13,6 +13,7 @@ import (
 )
 
 const archiveHelp = `Usage: kevy archive list|use|cancel-forget|unlock URL [flags]
+       kevy archive keygen FILE
 
 An archive is the continuous backup that a server writes to its archive-url, and kevy restore reads.
 These commands choose among its histories, and manage its lock. URL is its folder, file:///dir or
@@ -52,7 +53,7 @@ func archiveCommand() *command {
 	verb := func(name, summary, help string, define func(*tool) (func() error, func() int)) *command {
 		return &command{
 			name: name, summary: summary, help: help, define: define, outputs: []jsonOutput{prints[[]archive.Catalog]("")},
-			exitCodes: "Exit codes: 0 done, 1 not done, 2 a wrong flag.\n",
+			exitCodes: "Exit codes: 0 done, 1 not done, 2 a wrong flag.\n", readsArchives: true,
 		}
 	}
 	editing := func(edit archiveEdit) func(*tool) (func() error, func() int) {
@@ -67,6 +68,10 @@ func archiveCommand() *command {
 			verb("use", "make a history the current one", archiveUseHelp, defineArchiveUse),
 			verb("cancel-forget", "cancel a PAST.FORGET that waits", archiveCancelHelp, editing(archive.CancelForget)),
 			verb("unlock", "remove the lock of archive-lock-time", archiveUnlockHelp, editing(archive.Unlock)),
+			{
+				name: "keygen", summary: "make a key for an encrypted archive", help: archiveKeygenHelp,
+				exitCodes: "Exit codes: 0 done, 1 not done, 2 a wrong flag.\n", define: defineArchiveKeygen,
+			},
 		},
 	}
 }
@@ -97,7 +102,7 @@ func defineArchiveUse(t *tool) (check func() error, run func() int) {
 
 // runArchive applies an edit, which may be nil, and then lists the archive.
 func (t *tool) runArchive(edit archiveEdit) int {
-	ctx, place := context.Background(), t.flags.Arg(0)
+	ctx, place := t.archiveContext(), t.flags.Arg(0)
 	if !isArchive(place) {
 		return t.fail(fmt.Errorf("%s is not an archive: name the archive-url of a server", place))
 	}
@@ -105,7 +110,7 @@ func (t *tool) runArchive(edit archiveEdit) int {
 	if err != nil {
 		return t.fail(err)
 	}
-	store, err := archive.OpenStore(url)
+	store, err := archive.Open(ctx, url)
 	if err == nil && edit != nil {
 		err = edit(ctx, store)
 	}

@@ -121,7 +121,7 @@ type valueJSON struct {
 
 func diffCommand() *command {
 	return &command{
-		name: "diff", summary: "list the keys that differ between two points in time",
+		name: "diff", summary: "list the keys that differ between two points in time", readsArchives: true,
 		help: diffHelp, exitCodes: diffExitCodes, outputs: []jsonOutput{prints[[]changeJSON]("")},
 		define: defineDiff,
 	}
@@ -181,7 +181,6 @@ func (t *tool) diff(o *diffOptions) int {
 		if i == 1 && o.fromLog {
 			p = place{o.places[0].dir, history.At(built[0].Plan.Cursors()...).FromLog()}
 		}
-		t.warnIfNotRecorded(p.dir, p.point)
 		b, err := t.buildPlace(p, []byte(o.prefix))
 		if err != nil {
 			stop()

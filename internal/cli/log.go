@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -29,7 +28,7 @@ const logListExitCodes = `Exit codes: 0 listed, 1 the directory can't be read, 2
 
 func logCommand() *command {
 	list := &command{
-		name: "list", summary: "show which points in time can be restored",
+		name: "list", summary: "show which points in time can be restored", readsArchives: true,
 		help: logListHelp, exitCodes: logListExitCodes, outputs: []jsonOutput{prints[logListing]("")},
 		define: func(t *tool) (func() error, func() int) { return t.oneDir, t.listLog },
 	}
@@ -57,7 +56,7 @@ type logListing struct {
 // listLog runs kevy log list.
 func (t *tool) listLog() int {
 	dir := t.flags.Arg(0)
-	from, err := source.Inspect(context.Background(), dir)
+	from, err := source.Inspect(t.archiveContext(), dir)
 	if err != nil {
 		return t.fail(err)
 	}

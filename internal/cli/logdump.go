@@ -43,7 +43,7 @@ type dumpFlags struct {
 
 func logDumpCommand() *command {
 	return &command{
-		name: "dump", summary: "print the changes in the log",
+		name: "dump", summary: "print the changes in the log", readsArchives: true,
 		help: logDumpHelp, exitCodes: logDumpExitCodes, outputs: []jsonOutput{prints[change]("one line for each change")},
 		define: defineLogDump,
 	}
@@ -124,7 +124,7 @@ func (t *tool) dumpLog(o *dumpFlags, opts history.DumpOptions) int {
 	if opts.From == nil && opts.To == nil && o.sinceMS > 0 {
 		need = history.Need{FromMS: o.sinceMS - 1}
 	}
-	h, done, err := openHistory(dir, need)
+	h, done, err := t.openHistory(dir, need)
 	if err != nil {
 		return t.fail(err)
 	}

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"fmt"
 
 	"github.com/kevydb/kevy/internal/history"
@@ -10,8 +9,8 @@ import (
 
 // openPlace opens a place on the command line: a data directory or an archive. Call done
 // after the last use of src, to remove what was fetched.
-func openPlace(place string) (src history.Source, done func(), err error) {
-	return source.Open(context.Background(), place)
+func (t *tool) openPlace(place string) (src history.Source, done func(), err error) {
+	return source.Open(t.archiveContext(), place)
 }
 
 // isArchive reports whether a place is opened as an archive.
@@ -19,12 +18,13 @@ func isArchive(place string) bool { return source.IsURL(source.Resolve(place)) }
 
 // buildPlace builds the state at a point.
 func (t *tool) buildPlace(p place, prefix []byte) (*history.Built, error) {
-	ctx := context.Background()
+	ctx := t.archiveContext()
 	from, err := source.OpenAt(ctx, p.dir, p.point, t.sayWaiting)
 	if err != nil {
 		return nil, err
 	}
 	defer from.Close()
+	t.warnIfNotRecorded(from, p.point)
 	b, err := history.BuildFrom(from.Source, p.point, prefix, &t.meter)
 	return b, from.Explain(ctx, p.point, err)
 }
@@ -33,8 +33,8 @@ func (t *tool) buildPlace(p place, prefix []byte) (*history.Built, error) {
 func (t *tool) sayWaiting(why string) { fmt.Fprintf(t.stderr, "%s: %s\n", t.name, why) }
 
 // openHistory opens the history of a place. Call done at the end.
-func openHistory(place string, need history.Need) (h *history.History, done func(), err error) {
-	src, gone, err := openPlace(place)
+func (t *tool) openHistory(place string, need history.Need) (h *history.History, done func(), err error) {
+	src, gone, err := t.openPlace(place)
 	if err != nil {
 		return nil, nil, err
 	}

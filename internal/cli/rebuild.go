@@ -38,7 +38,7 @@ func (t *tool) rebuildArchive(o *restoreOptions) int {
 
 // rebuiltArchive checks all objects of the archive and creates the manifest.
 func (t *tool) rebuiltArchive(o *restoreOptions) (*archive.Rebuilt, error) {
-	store, err := archive.OpenStore(source.Resolve(o.from))
+	store, err := archive.Open(t.archiveContext(), source.Resolve(o.from))
 	if err != nil {
 		return nil, err
 	}

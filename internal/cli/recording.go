@@ -11,8 +11,8 @@ import (
 	"github.com/kevydb/kevy/internal/base/respmap"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/source"
 	"github.com/kevydb/kevy/internal/migrate/fromredis"
-	"github.com/kevydb/kevy/internal/vfs"
 )
 
 // linkInfo is a server's INFO replication. It is empty if the user may not know.
@@ -80,11 +80,20 @@ func (t *tool) warnIfNotRecording(c *client.Conn, link linkInfo, since, until st
 	}
 }
 
-// warnIfNotRecorded warns if a point of a data directory is a time at which its server did not
-// receive the changes of its Redis. An archive has no record of such times.
-func (t *tool) warnIfNotRecorded(dir string, point history.Point) {
+// warnIfNotRecorded warns if a point of a directory or an archive is a time at which its server did
+// not receive the changes of its Redis.
+func (t *tool) warnIfNotRecorded(from *source.Opened, point history.Point) {
+	var gaps []fromredis.Gap
+	if from.Catalog == nil {
+		gaps = fromredis.ReadGaps(from.FS, from.Dir)
+	} else {
+		for _, gap := range from.Catalog.Find(from.HistoryID).Gaps {
+			gaps = append(gaps, fromredis.Gap(gap))
+		}
+	}
+
 	ms, isTime := point.Time()
-	for _, gap := range fromredis.ReadGaps(vfs.OS(), dir) {
+	for _, gap := range gaps {
 		if isTime && gap.FromMS <= ms && ms <= cmp.Or(gap.ToMS, math.MaxInt64) {
 			t.warnOfGap(gap)
 		}

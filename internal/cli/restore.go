@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -87,7 +86,7 @@ type restoreOptions struct {
 
 func restoreCommand() *command {
 	return &command{
-		name: "restore", summary: "point-in-time recovery from a backup or a data directory",
+		name: "restore", summary: "point-in-time recovery from a backup or a data directory", readsArchives: true,
 		help: restoreHelp, exitCodes: restoreExitCodes,
 		outputs: []jsonOutput{
 			prints[history.Restored]("from a directory or an archive"),
@@ -291,13 +290,13 @@ func (t *tool) exitOnSignal() (interrupt *history.Interrupt, stop func()) {
 
 // restoreDirectory restores from a data directory or an archive.
 func (t *tool) restoreDirectory(o *restoreOptions, point history.Point) int {
-	ctx := context.Background()
-	t.warnIfNotRecorded(o.from, point)
+	ctx := t.archiveContext()
 	from, err := source.OpenAt(ctx, o.from, point, t.sayWaiting)
 	if err != nil {
 		return t.fail(err)
 	}
 	defer from.Close()
+	t.warnIfNotRecorded(from, point)
 	src := from.Source
 
 	stop := t.watch()

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -37,7 +36,7 @@ func (t *tool) restoreCluster(o *restoreOptions, point history.Point) int {
 	}
 	options.TimeMS, _ = point.Time()
 	for _, place := range o.places {
-		groups, done, err := source.OpenGroups(context.Background(), place, point, t.sayWaiting)
+		groups, done, err := source.OpenGroups(t.archiveContext(), place, point, t.sayWaiting)
 		if err != nil {
 			return t.fail(err)
 		}

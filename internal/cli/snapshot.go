@@ -61,7 +61,8 @@ var pruneFlags = []string{"dry-run", "keep", "keep-time", "log-keep-time"}
 
 func snapshotCommand() *command {
 	list := &command{
-		name: "list", summary: "show the snapshots of a directory or an archive", help: snapshotListHelp,
+		readsArchives: true,
+		name:          "list", summary: "show the snapshots of a directory or an archive", help: snapshotListHelp,
 		exitCodes: "Exit codes: 0 listed, 1 the directory or a snapshot can't be read, 2 a wrong flag.\n",
 		outputs:   []jsonOutput{prints[[]listedSet]("")}, define: defineSnapshot("list", (*tool).listSets),
 	}
@@ -169,7 +170,7 @@ type listedSet struct {
 
 // listSets runs kevy snapshot list.
 func (t *tool) listSets(o *snapshotOptions) int {
-	src, done, err := openPlace(o.dir)
+	src, done, err := t.openPlace(o.dir)
 	if err != nil {
 		return t.fail(err)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/client/login"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/archive/vault"
 )
 
 // tool is one run of a command that has no parser of its own.
@@ -34,12 +35,16 @@ type tool struct {
 	shorthands     map[string]string // of the flags for login
 	otherUsesTLS   bool              // see login.Options
 	servers        []client.Endpoint // those that the flags name
+	archiveKey     *vault.Key        // see archiveContext
 }
 
 // newTool returns a tool with the command's flags, and the functions of command.define.
 func (c *command) newTool(s streams) (t *tool, check func() error, run func() int) {
 	t = &tool{streams: s, name: c.path(), flags: newFlags(), aliases: map[string]string{}}
 	check, run = c.define(t)
+	if c.readsArchives {
+		t.flags.String(archiveKeyFlag, "", "`file` with the key of an encrypted archive (default: "+archiveKeyVariable+")")
+	}
 	if c.outputs != nil {
 		t.jsonFlag()
 	}

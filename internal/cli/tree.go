@@ -34,11 +34,12 @@ func tree() *command {
 
 // command is a node of the tree. It has one of define, runRaw and verbs.
 type command struct {
-	name      string
-	summary   string       // one line, for lists of commands
-	help      string       // the lines of usage, and the description
-	exitCodes string       // ends the help
-	outputs   []jsonOutput // what --json prints
+	name          string
+	summary       string       // one line, for lists of commands
+	help          string       // the lines of usage, and the description
+	exitCodes     string       // ends the help
+	outputs       []jsonOutput // what --json prints
+	readsArchives bool         // it takes their key
 
 	// define declares the flags in t.flags. After they are parsed, an error of check is a usage
 	// error. Then run does the work, and returns the exit code.

@@ -26,7 +26,7 @@ be reached; 2 a wrong flag; 4 damage, or a difference.
 
 func verifyCommand() *command {
 	return &command{
-		name: "verify", summary: "look for corruption, or compare a replica with its primary",
+		name: "verify", summary: "look for corruption, or compare a replica with its primary", readsArchives: true,
 		help: verifyHelp, exitCodes: verifyExitCodes,
 		outputs: []jsonOutput{
 			prints[history.Verified]("for a directory or an archive"), prints[comparison]("with --replica"),
@@ -80,7 +80,7 @@ func (t *tool) verifyDir(dir string, o history.VerifyOptions) int {
 
 // verifyPlace verifies a directory or an archive.
 func (t *tool) verifyPlace(place string, o history.VerifyOptions) (*history.Verified, error) {
-	src, gone, err := openPlace(place)
+	src, gone, err := t.openPlace(place)
 	if err != nil {
 		return history.Unopened(place, err)
 	}

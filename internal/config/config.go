@@ -99,6 +99,7 @@ type Config struct {
 	LogSegmentSize  int64
 
 	ArchiveURL      string
+	ArchiveKeyFile  string
 	ArchiveInterval time.Duration
 	ArchiveKeepTime time.Duration
 	ArchiveKeepSets int64

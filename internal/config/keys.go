@@ -434,6 +434,11 @@ func archiveKeys() []Key {
 			Apply: ToArchive, field: func(c *Config) any { return &c.ArchiveKeepSets },
 		},
 		{
+			Name: "archive-key-file", Section: "archive", Kind: Text,
+			Help:  "file of age identities with which the archive is encrypted; kevy archive keygen makes one",
+			Apply: AtStart, field: func(c *Config) any { return &c.ArchiveKeyFile },
+		},
+		{
 			Name: "archive-lock-time", Section: "archive", Kind: Duration, Default: "0",
 			Help:  "no command of a client can remove a moment of this age or younger from the archive; 0: no lock",
 			Apply: AtStart, field: func(c *Config) any { return &c.ArchiveLockTime },

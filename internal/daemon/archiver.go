@@ -16,6 +16,8 @@ import (
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/history/archive/vault"
+	"github.com/kevydb/kevy/internal/migrate/fromredis"
 	"github.com/kevydb/kevy/internal/server"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
@@ -28,6 +30,7 @@ type archiving struct {
 	server atomic.Pointer[server.Server] // nil until it is made
 
 	startsAsReplica bool
+	key             *vault.Key // of all archives that this server writes or reads; may be nil
 
 	// Only the goroutine that stops the server uses these.
 	retryUntil time.Time // set by beginStop
@@ -45,16 +48,51 @@ type runningArchiver struct {
 	done chan struct{}
 }
 
+// archiveKey reads the key of the archive. It returns nil if there is none.
+func archiveKey(cfg *config.Config) (*vault.Key, error) {
+	key := vault.KeyFile(cfg.ArchiveKeyFile)
+	if key == nil {
+		return nil, nil
+	}
+
+	// A pipe has its content only once, and the start reads the key more often.
+	if info, err := os.Stat(cfg.ArchiveKeyFile); err == nil && !info.Mode().IsRegular() {
+		return nil, fmt.Errorf("archive-key-file: %s is not a regular file", cfg.ArchiveKeyFile)
+	}
+	if err := key.Check(); err != nil {
+		return nil, err
+	}
+
+	// There a client could also displace it, with CONFIG SET dbfilename and SAVE.
+	if path.Dir(vfs.AbsPath(cfg.ArchiveKeyFile)) == vfs.AbsPath(cfg.Dir) {
+		return nil, fmt.Errorf("archive-key-file: %s would be lost with the data directory: move it elsewhere",
+			cfg.ArchiveKeyFile)
+	}
+	return key, nil
+}
+
+// checkArchive returns an error if the settings of the archive are wrong. It does not connect.
+func checkArchive(cfg *config.Config) error {
+	key, err := archiveKey(cfg)
+	if err == nil {
+		_, err = archiveStore(archive.WithKey(context.Background(), key), cfg)
+	}
+	return err
+}
+
 // archiveStore returns the store of the configured archive, or nil if there is none.
-func archiveStore(cfg *config.Config) (archive.Store, error) {
+func archiveStore(ctx context.Context, cfg *config.Config) (archive.Store, error) {
 	if cfg.ArchiveURL == "" {
 		return nil, nil
 	}
-	s, err := archive.OpenStore(cfg.ArchiveURL)
+	s, err := archive.Open(ctx, cfg.ArchiveURL)
 	if err != nil {
 		return nil, fmt.Errorf("archive-url: %w", err)
 	}
 	if place, ok := strings.CutPrefix(cfg.ArchiveURL, "file://"); ok {
+		if cfg.ArchiveKeyFile != "" && within(vfs.AbsPath(cfg.ArchiveKeyFile), path.Clean(place)) {
+			return nil, fmt.Errorf("archive-key-file: %s is inside the archive: move it elsewhere", cfg.ArchiveKeyFile)
+		}
 		if within(vfs.AbsPath(cfg.Dir), path.Clean(place)) || within(path.Clean(place), vfs.AbsPath(cfg.Dir)) {
 			return nil, fmt.Errorf("archive-url: %s and the data directory %s are one in the other: name another place",
 				cfg.ArchiveURL, cfg.Dir)
@@ -68,7 +106,11 @@ func within(dir, parent string) bool { return strings.HasPrefix(dir+"/", parent+
 
 // startArchiving starts the archiver, if an archive is configured.
 func startArchiving(cfg *config.Config, eng *engine.Engine, logger *slog.Logger) (*archiving, error) {
-	a := &archiving{eng: eng, logger: logger, startsAsReplica: follows(cfg)}
+	key, err := archiveKey(cfg)
+	if err != nil {
+		return nil, err
+	}
+	a := &archiving{eng: eng, key: key, logger: logger, startsAsReplica: follows(cfg)}
 	eng.Pruner().SetArchiveEnds(a.ends)
 	eng.Eraser().SetArchiveRemembers(a.remembers)
 	if cfg.ArchiveURL == "" { // release the log that was kept for an earlier archive
@@ -80,10 +122,11 @@ func startArchiving(cfg *config.Config, eng *engine.Engine, logger *slog.Logger)
 // configure replaces the running archiver by one for the configuration cfg. After an error the old
 // archiver continues. Otherwise the old one is stopped in the background before the new one starts.
 func (a *archiving) configure(cfg *config.Config) error {
-	store, err := archiveStore(cfg)
+	keyed := archive.WithKey(context.Background(), a.key)
+	store, err := archiveStore(keyed, cfg)
 	var folder archive.Store
 	if store != nil && cfg.ClusterEnabled && cfg.InGroup() {
-		folder, err = archive.OpenStore(archive.GroupURL(cfg.ArchiveURL, cfg.ClusterGroup))
+		folder, err = archive.Open(keyed, archive.GroupURL(cfg.ArchiveURL, cfg.ClusterGroup))
 	}
 	if err == nil && cfg.ArchiveInterval <= 0 {
 		err = errors.New("archive-interval must be more than 0")
@@ -102,7 +145,7 @@ func (a *archiving) configure(cfg *config.Config) error {
 	if store != nil {
 		next.Archiver = archive.New(a.source(), archive.Options{
 			Store: store, Interval: cfg.ArchiveInterval, KeepTime: cfg.ArchiveKeepTime, KeepSets: int(cfg.ArchiveKeepSets),
-			LockTime: cfg.ArchiveLockTime, MaxAge: a.eng.Eraser().Age,
+			LockTime: cfg.ArchiveLockTime, MaxAge: a.eng.Eraser().Age, StopTime: a.stopTime,
 			Folder: folder, Writer: writerName(cfg), Logger: a.logger,
 		})
 	}
@@ -125,7 +168,7 @@ func (a *archiving) configure(cfg *config.Config) error {
 func (a *archiving) source() archive.Source {
 	src := archive.Source{
 		FS: vfs.OS(), Dir: a.eng.DirAfter, ConsistentPoint: a.eng.ConsistentPoint, Now: a.eng.Now,
-		IsReplica: a.followsKevy, HasPrimary: a.hasPrimary, Describe: a.describe,
+		IsReplica: a.followsKevy, HasPrimary: a.hasPrimary, Describe: a.describe, Gaps: a.gaps,
 		RequestedSets: a.eng.Snapshots().RequestedSets,
 		AwaitHorizon:  a.eng.Eraser().AwaitHorizon, SaveAtNewSegments: a.eng.Snapshots().SaveAtNewSegments,
 		Forgotten: func() ([]log.Cursor, <-chan struct{}) {
@@ -137,6 +180,22 @@ func (a *archiving) source() archive.Source {
 		src.Leads, src.CommittedPoint = a.leads, a.eng.CommittedPoint
 	}
 	return src
+}
+
+// stopTime returns shutdown-timeout, or 0 while the server is being made.
+func (a *archiving) stopTime() time.Duration {
+	if srv := a.server.Load(); srv != nil {
+		return srv.ShutdownTimeout()
+	}
+	return 0
+}
+
+// gaps returns the times in which the store has not followed its Redis.
+func (a *archiving) gaps() (all []archive.Gap) {
+	for _, gap := range fromredis.ReadGaps(a.eng.FS(), a.eng.Dir().Path()) {
+		all = append(all, archive.Gap(gap))
+	}
+	return all
 }
 
 // hasPrimary reports whether the server is a replica, or is configured to become one. A former

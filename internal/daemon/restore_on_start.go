@@ -12,6 +12,7 @@ import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/history/archive/vault"
 	"github.com/kevydb/kevy/internal/history/source"
 	"github.com/kevydb/kevy/internal/server"
 	"github.com/kevydb/kevy/internal/vfs"
@@ -41,7 +42,7 @@ func awaitRestore(cfg *config.Config, logger *slog.Logger, signals <-chan os.Sig
 		return min(1, float64(done)/float64(max(1, total)))
 	}
 	began, restored := time.Now(), make(chan error, 1)
-	go func() { restored <- restoreNewest(cfg.ArchiveURL, o, logger) }()
+	go func() { restored <- restoreNewest(cfg, o, logger) }()
 
 	slow := time.After(quickLoad)
 	for {
@@ -60,8 +61,9 @@ func awaitRestore(cfg *config.Config, logger *slog.Logger, signals <-chan os.Sig
 }
 
 // restoreNewest restores the newest state of an archive. It does nothing if the archive is empty.
-func restoreNewest(url string, o history.RestoreOptions, logger *slog.Logger) error {
-	from, err := source.OpenAt(context.Background(), url, history.Latest(), nil)
+func restoreNewest(cfg *config.Config, o history.RestoreOptions, logger *slog.Logger) error {
+	ctx := archive.WithKey(context.Background(), vault.KeyFile(cfg.ArchiveKeyFile))
+	from, err := source.OpenAt(ctx, cfg.ArchiveURL, history.Latest(), nil)
 	if errors.Is(err, archive.ErrEmpty) {
 		logger.Info("the data directory and the archive are empty: this is a first start")
 		return nil

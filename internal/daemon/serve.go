@@ -190,7 +190,7 @@ func serveConfig(
 	if err := source.CheckWritable(cfg.Dir); err != nil {
 		return false, fmt.Errorf("dir: %w", err)
 	}
-	if _, err := archiveStore(cfg); err != nil {
+	if err := checkArchive(cfg); err != nil {
 		return false, config.Wrong(err)
 	}
 
@@ -298,7 +298,7 @@ func serveOnce(
 	srv, err := server.New(server.Options{
 		Portable: config.ThisMachine().Portable,
 		Config:   cfg, Engine: eng, Logger: logger, LogLevel: level, Version: build.version, Commit: build.commit,
-		Archive: shipping.status, SetArchive: shipping.configure, EarlierStarts: starts,
+		Archive: shipping.status, SetArchive: shipping.configure, ArchiveKey: shipping.key, EarlierStarts: starts,
 		BeforeFsyncPolicy: g.beforeFsyncPolicy, Joining: g.joining, Auditor: auditor, Incidents: watcher,
 		Predecessor: after.retired,
 	})

@@ -123,6 +123,16 @@ func (p *Primary) ConfirmForget(ctx context.Context) error {
 
 // membersRecorded reports whether all awaited members have recorded a point to forget.
 func (p *Primary) membersRecorded(before []log.Cursor) bool {
+	return p.allMembers(func(l *Link) bool { return log.AtOrAfter(l.recorded, before) })
+}
+
+// MembersForgot reports whether all awaited members have erased everything before a point.
+func (p *Primary) MembersForgot(before []log.Cursor) bool {
+	return p.allMembers(func(l *Link) bool { return log.AtOrAfter(l.forgotten, before) })
+}
+
+// allMembers reports whether each awaited member has a link for which ok is true.
+func (p *Primary) allMembers(ok func(*Link) bool) bool {
 	r := p.rounds.Load()
 	if r == nil {
 		return false
@@ -137,7 +147,7 @@ func (p *Primary) membersRecorded(before []log.Cursor) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return !slices.ContainsFunc(ids, func(id string) bool {
-		return p.links[id] == nil || !log.AtOrAfter(p.links[id].recorded, before)
+		return p.links[id] == nil || !ok(p.links[id])
 	})
 }
 

@@ -34,7 +34,8 @@ func (srv *Server) past() *past.Past {
 		if cfg.ClusterEnabled && cfg.InGroup() {
 			group = cfg.ClusterGroup
 		}
-		return source.OpenOwn(ctx, cfg.ArchiveURL, group, archive.Owner{Seed: seed, Lineage: srv.eng.Dir().Lineage(0)})
+		owner := archive.Owner{Seed: seed, Lineage: srv.eng.Dir().Lineage(0), Recent: &srv.downloads}
+		return source.OpenOwn(archive.WithKey(ctx, srv.opt.ArchiveKey), cfg.ArchiveURL, group, owner)
 	}
 	return &past.Past{
 		Reach:        history.Reach{Engine: srv.eng, Archive: open},

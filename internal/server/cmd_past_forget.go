@@ -51,8 +51,9 @@ func pastForgetCommand(s *session, args [][]byte) {
 		}
 		var pending []string
 		if !dry {
-			pending = append(srv.awaitForgotten(ctx), srv.absentNodes()...)
-			pending = append(pending, srv.otherGroups()...)
+			srv.awaitForgotten(ctx)
+			srv.downloads.Drop()
+			pending = slices.Concat(srv.forgetPending(), erasure.Versions(srv.archived()), srv.otherGroups())
 			if err := srv.role.Replicas().ConfirmForget(ctx); err != nil {
 				return err
 			}
@@ -79,31 +80,15 @@ func (srv *Server) archiveLoss(ctx context.Context, p *past.Past, before history
 	return status.DescribeForget(ctx, point.Cursors), status.CheckForget(point.Cursors, srv.eng.Eraser().Status().Before)
 }
 
-// awaitForgotten waits at most forgetWait until nothing is pending, and returns what still is.
-func (srv *Server) awaitForgotten(ctx context.Context) []string {
+// awaitForgotten waits at most forgetWait for the places that are erasing.
+func (srv *Server) awaitForgotten(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, forgetWait)
 	defer cancel()
-	for {
-		pending := srv.unerased()
-		if len(pending) == 0 {
-			return nil
-		}
+	for len(srv.unerased()) > 0 {
 		if retry.Sleep(ctx, forgetPoll) != nil {
-			return pending
+			return
 		}
 	}
-}
-
-// absentNodes names the nodes of the replica group that are down. They forget when they return.
-func (srv *Server) absentNodes() (places []string) {
-	if status := srv.groupStatus(); status != nil {
-		for i := range status.Nodes {
-			if n := &status.Nodes[i]; !n.Reachable {
-				places = append(places, "node="+n.Addr())
-			}
-		}
-	}
-	return places
 }
 
 // otherGroups names the other groups of a cluster, and the previous groups of this one's slots.
@@ -132,13 +117,9 @@ func (srv *Server) unerased() []string {
 	return places
 }
 
-// forgetPending is unerased, with the nodes that are down while history-max-age is set.
+// forgetPending is unerased, with the nodes of the replica group that have no link to this one.
 func (srv *Server) forgetPending() []string {
-	places := srv.unerased()
-	if srv.eng.Eraser().MaxAge() > 0 {
-		places = append(places, srv.absentNodes()...)
-	}
-	return places
+	return append(srv.unerased(), srv.erasedOn.Absent(srv.eng, srv.groupStatus(), srv.role.Replicas())...)
 }
 
 // forgetting writes the fields of INFO about erasure. They appear with history-max-age, and after
@@ -149,7 +130,8 @@ func (r *report) forgetting() {
 		r.field("forget_before", history.FormatCursors(s.Before))
 	}
 	if s.Before != nil || r.srv.eng.Eraser().MaxAge() > 0 {
-		r.fields("forget_pending", cmp.Or(strings.Join(r.srv.forgetPending(), ","), "none"),
+		pending := append(r.srv.forgetPending(), erasure.Versions(r.srv.archived())...)
+		r.fields("forget_pending", cmp.Or(strings.Join(pending, ","), "none"),
 			"forget_rdb_files", oneLine(strings.Join(r.srv.unerasedFiles(), ",")))
 	}
 	if _, err := r.srv.eng.Eraser().Overdue(); s.Err != nil || err != nil {

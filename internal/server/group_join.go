@@ -67,7 +67,8 @@ func (srv *Server) Join(o JoinOptions) (node *replgroup.Node, stop func()) {
 		watcher = topology.NewWatcher(topology.Options{Store: o.Store, Group: cfg.ClusterGroup, Node: node, Logger: srv.log})
 		j.topology = watcher
 		j.survey = overview.NewSurvey(cfg.ClusterGroup, srv.groupStatus, o.Network, cfg.ClusterFailoverTime)
-		j.predecessors = source.SharePast(srv.eng, o.Network, watcher, func() string { return srv.config().ArchiveURL })
+		archiveURL := func() string { return srv.config().ArchiveURL }
+		j.predecessors = source.SharePast(srv.eng, o.Network, watcher, archiveURL, srv.opt.ArchiveKey)
 		j.membership = topology.NewMembership(watcher, clusterHost{j.predecessors, srv, o.Network})
 	}
 	j.messages = messages.New(messages.Options{

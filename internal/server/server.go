@@ -18,12 +18,14 @@ import (
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/activity"
 	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/history/archive/vault"
 	"github.com/kevydb/kevy/internal/history/incident"
 	"github.com/kevydb/kevy/internal/history/selfaudit"
 	"github.com/kevydb/kevy/internal/history/undo"
 	"github.com/kevydb/kevy/internal/migrate/transfer"
 	"github.com/kevydb/kevy/internal/replica/toredis"
 	"github.com/kevydb/kevy/internal/server/audit"
+	"github.com/kevydb/kevy/internal/server/erasure"
 	"github.com/kevydb/kevy/internal/server/listen"
 	"github.com/kevydb/kevy/internal/server/memory"
 	"github.com/kevydb/kevy/internal/server/metrics"
@@ -52,6 +54,8 @@ type Options struct {
 	// changed archive settings into force. Both functions may be nil.
 	Archive    func() *archive.Status
 	SetArchive func(*config.Config) error
+	// ArchiveKey decrypts the archive. It is nil without archive-key-file.
+	ArchiveKey *vault.Key
 	// Auditor compares the snapshots with the log. It may be nil.
 	Auditor *selfaudit.Auditor
 	// Incidents counts flushes, lost data and mass removals. It may be nil.
@@ -104,6 +108,8 @@ type Server struct {
 	scripts   scripts
 	lister    activity.Lister
 	undoer    *undo.Undoer
+	downloads archive.Recent
+	erasedOn  erasure.Nodes
 	questions *history.Budget
 	rdbFile   *toredis.DumpFile
 	dumpAtEnd atomic.Bool      // see WriteLastDump

@@ -50,6 +50,7 @@ tls:
 archive:
   url: "" # such as s3://bucket/prefix?region=eu-west-1
   existingSecret: "" # with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; empty: the pod's role
+  existingKeySecret: "" # its entry "key" is a file of kevy archive keygen; empty: no encryption
   lockTime: "" # such as 7d: no client can remove that span
   restoreOnStart: false # a single server that has lost its volume restores the archive
 

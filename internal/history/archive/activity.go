@@ -88,7 +88,7 @@ func lastWriteMS(l *log.Log, from, to log.Cursor) int64 {
 
 // readLastWrite is lastWriteMS within one segment. It reads all frames.
 func readLastWrite(l *log.Log, from, to log.Cursor) (ms int64, err error) {
-	r, err := l.NewReader(from, log.ReaderOptions{Limit: log.LimitEnd, End: to})
+	r, err := l.NewReader(from, log.ReaderOptions{Limit: log.LimitEnd, End: to, Once: true})
 	if err != nil {
 		return 0, err
 	}

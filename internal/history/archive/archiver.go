@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"path"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/retry"
@@ -42,6 +43,8 @@ type Source struct {
 	Now             func() int64 // milliseconds since 1970
 	// Describe returns the number of keys, and the id of the store's cluster or "". It may be nil.
 	Describe func() (keys int, cluster string)
+	// Gaps returns the times in which the store has not followed its Redis. It may be nil.
+	Gaps func() []Gap
 	// IsReplica reports whether the server is a replica of a kevy. nil means that it is not. Such a
 	// replica leaves the archive to its primary, as long as somebody keeps the archive up to date.
 	IsReplica func() bool
@@ -71,6 +74,8 @@ type Options struct {
 	// the directory continues a history in Store.
 	Folder   Store
 	Interval time.Duration // time between passes; 0 means one minute
+	// StopTime returns how long a stop may take: see steps.go. nil means that there is no limit.
+	StopTime func() time.Duration
 	// KeepTime is the age up to which every point stays restorable. KeepSets is the smallest number
 	// of snapshot sets to keep. If both are 0, nothing is removed.
 	KeepTime time.Duration
@@ -104,6 +109,7 @@ type Archiver struct {
 	startedMS int64 // unix ms of New
 	gate      *removal.Gate
 	checked   inventory
+	read      lastRead
 	patrol    patrol
 	broken    map[int]int64 // histories that have lost too much to be continued: BeganMS by id
 
@@ -127,6 +133,8 @@ type Archiver struct {
 
 	stalled func() error  // reports a call of the store that hangs
 	due     chan struct{} // has an element when Run should begin a pass at once
+	backlog chan struct{} // see watchBacklog
+	rate    atomic.Int64  // bytes a second that the link has last taken; 0 if unknown
 
 	mu      sync.Mutex
 	status  Status
@@ -158,7 +166,7 @@ func New(src Source, o Options) *Archiver {
 	a := &Archiver{
 		src: src, o: o, top: watched, stalled: watched.stalled, due: make(chan struct{}, 1),
 		startedMS: src.Now(), gate: removal.NewGate(o.Logger), broken: make(map[int]int64), pages: new(pager),
-		patrol: patrol{atMS: src.Now()},
+		patrol: patrol{atMS: src.Now()}, read: lastRead{err: errUnread}, backlog: make(chan struct{}),
 	}
 	if o.Folder != nil {
 		folder := &watchedStore{Store: o.Folder, now: src.Now}
@@ -166,6 +174,7 @@ func New(src Source, o Options) *Archiver {
 		a.stalled = func() error { return errors.Join(folder.stalled(), watched.stalled()) }
 	}
 	a.status.Place = a.o.Store.String()
+	_, a.status.Encrypted = watched.Store.(*encryptedStore)
 	return a
 }
 
@@ -181,6 +190,7 @@ func (a *Archiver) Run(ctx context.Context) {
 	defer func() { a.postponed = nil }()
 	defer a.gate.Flush()
 	go a.watchRole(ctx)
+	go a.watchBacklog(ctx)
 	for {
 		select {
 		case <-ctx.Done():
@@ -191,6 +201,8 @@ func (a *Archiver) Run(ctx context.Context) {
 			}
 		case <-forget:
 			a.postponed = nil
+		case <-a.backlog:
+			// The log can't wait for the interval.
 		case <-a.due:
 			a.postponed = nil
 		}
@@ -246,6 +258,7 @@ func (a *Archiver) Pass(ctx context.Context) error {
 // next start.
 func (a *Archiver) Finish(ctx context.Context) error {
 	a.stopping = true
+	a.rate.Store(0) // the link may have become slower since it was measured
 	defer a.gate.Flush()
 	return a.Pass(ctx)
 }
@@ -332,6 +345,10 @@ func (a *Archiver) pass(ctx context.Context) error {
 	// it is promoted. The lease is checked after the manifest was read. So a primary that was replaced
 	// never takes the frames of its successor for another history.
 	h := a.followed()
+	if current := a.man.current(); h == nil && current != nil && current.empty() {
+		a.checkReadable(ctx, current) // judge accepts it for an empty store
+	}
+	a.checkReadable(ctx, h)
 	standsBy, err := a.standsBy(ctx, h, changed)
 	if err != nil {
 		return err
@@ -370,6 +387,9 @@ func (a *Archiver) write(ctx context.Context) error {
 		return err
 	}
 	a.logsSent = true
+	if errors.Is(a.read.err, errUnread) { // the history has just got its first objects
+		a.checkReadable(ctx, a.own)
+	}
 	if a.postponed != nil {
 		return nil
 	}

@@ -48,6 +48,7 @@ func (b *bucket) size() (n int64) {
 	return n
 }
 
+func (b *bucket) KeepsVersions() bool                   { return false }
 func (b *bucket) String() string                        { return "/bucket" }
 func (b *bucket) Guarded(context.Context) (bool, error) { return true, nil }
 func (b *bucket) Verifies(context.Context, int64) bool  { return true }

@@ -10,6 +10,9 @@ import (
 // mostHeld is the number of parts from which a segment is read as a bundle.
 const mostHeld = 4
 
+// isBundled reports whether object i of a file is read in a bundle. The first has the header.
+func (e *entry) isBundled(i int) bool { return i > 0 && len(e.objects) >= mostHeld }
+
 // bundle caches the parts of a raw segment as one entry. A busy shard has hundreds of parts. Cached
 // separately, each would cost a round trip and an open file, and they would evict each other. Each
 // part is still verified separately, so the frames before a damaged part stay readable.
@@ -71,7 +74,11 @@ func (b *bundle) fetch(i int) error {
 	if b.spool != nil {
 		to = io.NewOffsetWriter(b.spool, b.starts[i])
 	}
-	return b.cache.download(&cached{object: b.parts[i]}, to)
+	err := b.cache.download(&cached{object: b.parts[i]}, to)
+	if err != nil {
+		b.cache.flawed.Store(true)
+	}
+	return err
 }
 
 // Close implements io.Closer.

@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"sync"
+	"sync/atomic"
 )
 
 // Limits for objects that are kept on this machine while nobody uses them: their bytes and their
@@ -22,8 +23,11 @@ const (
 // cache keeps fetched objects. Each object is checked against the manifest as a whole. Objects of a
 // file store are only checked, and then read in place.
 type cache struct {
-	ctx   context.Context
-	store Store
+	ctx    context.Context
+	store  Store
+	cancel context.CancelFunc
+	ahead  sync.WaitGroup // the downloads that no reader waits for yet
+	flawed atomic.Bool    // a bundle remembers the error of one of its parts
 
 	mu     sync.Mutex
 	total  int64 // bytes of objects kept on this machine
@@ -31,6 +35,9 @@ type cache struct {
 	clock  uint64
 	have   map[string]*cached
 	outage error // see FS.Outage
+
+	spool     *os.File // nil until it is needed
+	spoolUsed int64
 }
 
 // cached is one object in the cache.
@@ -48,7 +55,8 @@ type cached struct {
 }
 
 func newCache(ctx context.Context, s Store) *cache {
-	return &cache{ctx: ctx, store: s, have: make(map[string]*cached)}
+	ctx, cancel := context.WithCancel(ctx)
+	return &cache{ctx: ctx, cancel: cancel, store: forReader(s), have: make(map[string]*cached)}
 }
 
 // get returns an object, and fetches it if necessary. Each get needs a release.
@@ -62,7 +70,7 @@ func (c *cache) getWith(o object, fetch func(*cached) error) (*cached, error) {
 	case x == nil:
 		x = &cached{object: o}
 		c.have[o.Name] = x
-	case x.refs == 0:
+	case x.refs == 0 && !x.isSpooled():
 		c.idle--
 	}
 	x.refs++
@@ -84,7 +92,7 @@ func (c *cache) release(x *cached) {
 	defer c.mu.Unlock()
 	x.refs--
 	switch {
-	case x.refs > 0:
+	case x.refs > 0 || x.isSpooled():
 		return
 	case x.err != nil:
 		delete(c.have, x.Name) // the next get tries again
@@ -103,7 +111,7 @@ func (c *cache) release(x *cached) {
 func (c *cache) dropOldest() {
 	var oldest *cached
 	for _, x := range c.have {
-		if x.refs == 0 && (oldest == nil || x.used < oldest.used) {
+		if x.refs == 0 && !x.isSpooled() && (oldest == nil || x.used < oldest.used) {
 			oldest = x
 		}
 	}
@@ -129,7 +137,7 @@ func (c *cache) fetch(x *cached) error {
 		return nil
 	}
 
-	to, err := roomFor(x.Size)
+	to, err := c.roomFor(x.Size)
 	if err != nil {
 		return c.fail(err)
 	}
@@ -164,7 +172,7 @@ func (c *cache) count(x *cached) {
 	c.total += x.Size
 }
 
-// fileStoreOf returns the file store behind s, or nil if s is another kind of store.
+// fileStoreOf returns the file store behind s, if its objects can be read in place, or else nil.
 func fileStoreOf(s Store) *fileStore {
 	if w, ok := s.(*watchedStore); ok {
 		s = w.Store
@@ -180,8 +188,12 @@ type room interface {
 	io.Closer
 }
 
-// roomFor returns room for an object: memory for a small one, a file for others.
-func roomFor(size int64) (room, error) {
+// roomFor returns room for an object. Outside the spool that is memory for a small one, and a file
+// for others.
+func (c *cache) roomFor(size int64) (room, error) {
+	if r := c.roomInSpool(size); r != nil {
+		return r, nil
+	}
 	if size <= smallObject {
 		return new(memory), nil
 	}
@@ -282,6 +294,8 @@ func (c *cache) read(o object, p []byte, off int64) (int, error) {
 
 // close removes all objects.
 func (c *cache) close() {
+	c.cancel()
+	c.ahead.Wait()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, x := range c.have {
@@ -289,5 +303,8 @@ func (c *cache) close() {
 			_ = x.data.Close() // only read
 		}
 	}
-	c.have = nil
+	if c.spool != nil {
+		_ = c.spool.Close() // it has no name
+	}
+	c.have, c.spool = nil, nil
 }

@@ -50,6 +50,7 @@ type Summary struct {
 	Interval   time.Duration `json:"-"` // at which its server advances UntilMS; 0 if a quiet one does not
 	ForkMS     int64         `json:"-"` // of a rival: earlier points are not in dispute
 	ReplacedMS int64         `json:"-"` // when a successor took over; 0 if none did
+	Gaps       []Gap         `json:"-"`
 }
 
 // ErrEmpty is matched by the errors for a place where nothing was ever archived.
@@ -83,7 +84,7 @@ func (m *manifest) summary(p *pager, h *history, complete *completeRecord) Summa
 	s := Summary{
 		ID: h.ID, Role: RoleDismissed, FromMS: h.fromMS(), UntilMS: complete.UntilMS, Stopped: complete.Stopped,
 		WriteMS: did.WriteMS, Keys: did.Keys, Writer: h.Writer, Estimated: h.Activity == nil,
-		Interval: time.Duration(complete.IntervalMS) * time.Millisecond,
+		Interval: time.Duration(complete.IntervalMS) * time.Millisecond, Gaps: h.Gaps,
 	}
 	if h.Deferred != nil {
 		s.Forget = m.describeForget(p, h, h.Deferred.Before, time.Now().UnixMilli())

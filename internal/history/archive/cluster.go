@@ -2,8 +2,12 @@ package archive
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/kevydb/kevy/internal/history/archive/vault"
 )
 
 // All nodes of a cluster may have the same archive URL. Each replica group then has an archive of
@@ -45,6 +49,26 @@ func Exists(ctx context.Context, s Store) (bool, error) {
 	return version != "", err
 }
 
+// checkKeyOfGroups returns an error if the other groups of a cluster have another key than a new
+// group, or if only one side has a key. A restore reads all their archives with one key file. One
+// group that fits is enough, because a removed group may have a key that was retired since.
+func checkKeyOfGroups(ctx context.Context, top Store) (wrong error) {
+	groups, _ := Groups(ctx, top) // a group's role may be limited to its own folder
+	for _, group := range groups {
+		b, _, err := top.Load(ctx, groupFolder+group+"/"+manifestName, maxManifest)
+		if err == nil {
+			_, err = decodeManifest(b)
+		}
+		if err == nil {
+			return nil
+		}
+		if errors.Is(err, vault.ErrKey) {
+			wrong = fmt.Errorf("all groups need the same key file, but of group %s: %w", group, err)
+		}
+	}
+	return wrong
+}
+
 // choosePlace decides between the group's folder and the URL itself, and sets a.o.Store. The choice
 // is final once the directory has a history there.
 func (a *Archiver) choosePlace(ctx context.Context) error {
@@ -63,6 +87,8 @@ func (a *Archiver) choosePlace(ctx context.Context) error {
 		}
 		if m != nil && slices.ContainsFunc(m.Histories, func(h history) bool { return a.continues(&h) }) {
 			place = a.top
+		} else if err := checkKeyOfGroups(ctx, a.top); err != nil {
+			return err
 		}
 	}
 

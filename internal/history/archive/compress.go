@@ -30,9 +30,11 @@ func (a *Archiver) compress(ctx context.Context) error {
 	// as it is at that time, because uploadLogs may have extended it meanwhile.
 	var done []shardUpload
 	var segments []segment
+	b := a.newBatch(ctx)
+	defer b.close()
 	publish := func() error {
-		if len(done) == 0 {
-			return nil
+		if err := b.wait(ctx); err != nil || len(done) == 0 {
+			return err
 		}
 		h, gone := a.own.clone(), []object(nil)
 		for i, s := range done {
@@ -53,7 +55,7 @@ func (a *Archiver) compress(ctx context.Context) error {
 
 		// Compress in a copy of the segment: a.own must stay what was published. Each flush ends a
 		// segment, so there may be thousands, and a step must not cost more with their number.
-		s := shardUpload{a: a, id: a.own.ID, shard: x.shard, log: a.dir.Log(x.shard), part: &a.own.Shards[x.shard]}
+		s := shardUpload{a: a, batch: b, id: a.own.ID, shard: x.shard, log: a.dir.Log(x.shard), part: &a.own.Shards[x.shard]}
 		g := s.part.find(x.number)
 		if g == nil {
 			continue

@@ -80,6 +80,14 @@
 // Pages and guides need version 9 of the manifest, which comes with data format 7. Until then the
 // head has everything.
 //
+// # Encryption
+//
+// With a key, Open puts an encryptedStore around the store. Each object is then an age file
+// (package vault), and ARCHIVE is an envelope around one. Manifests have the sizes and checksums of
+// the plaintexts, so the archiver and the readers work as without a key. Each of them reads ARCHIVE
+// first, and that is where a missing or wrong key stops them. Readers get the key with their
+// context.
+//
 // # Restore on start
 //
 // Such a directory links its log to the end of the history that it has restored. Its own history
@@ -130,6 +138,7 @@
 // # Files
 //
 //	store.go, file.go, s3*.go      object stores
+//	encrypted.go                   the store around them that encrypts
 //	names.go                       names of objects
 //	manifest.go, history.go        the manifest and its histories
 //	page*.go, span.go              pages
@@ -139,6 +148,8 @@
 //	archiver.go                    passes, pauses after failures
 //	status.go, verdict.go, info.go what INFO shows
 //	mend.go, patrol.go             checks, and lost objects
+//	readable.go                    the proof that the archive can be read
+//	gaps.go                        when the store has not followed its Redis
 //	complete.go                    until when a quiet history is complete
 //	stall.go                       calls of the store that hang
 //	join.go, fork.go, automatic.go which history the directory continues, or begins
@@ -149,11 +160,13 @@
 //	upload.go, window.go, compress.go, sets.go, keep.go
 //	                               one pass: segments, compression, snapshot sets, retention
 //	transfer.go, keepup.go         one upload and its check; the log and the lease during it
+//	batch.go, steps.go             several uploads at once; the log on a thin link
 //	retired.go, sweep.go           deleting objects
 //	cluster.go                     the places of a cluster's groups
 //	forget.go                      removing everything before a point
 //	lock.go, maxage.go             archive-lock-time, history-max-age
-//	fs*.go, cache.go, guide.go     reading an archive
+//	fs*.go, cache*.go, guide.go    reading an archive
+//	recent.go                      downloads that wait for the next question
 //	bundle.go                      reading a segment of many parts
 //	excerpt.go                     the part that a question needs
 //	own.go                         which history a running store reads

@@ -59,6 +59,7 @@ func (f *FS) Excerpt(n Need) (excerpt *FS, partial bool, err error) {
 	}
 	if !n.Salvage {
 		excerpt.useGuides()
+		excerpt.fetchForOpening()
 	}
 	return excerpt, partial, nil
 }

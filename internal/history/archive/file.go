@@ -277,3 +277,6 @@ func (s *fileStore) Delete(_ context.Context, name string) error {
 
 // Verifies implements Store. A file system takes no checksum.
 func (s *fileStore) Verifies(context.Context, int64) bool { return false }
+
+// KeepsVersions implements Store. Snapshots of the file system can't be seen from here.
+func (s *fileStore) KeepsVersions() bool { return false }

@@ -115,7 +115,7 @@ func (a *Archiver) forget(ctx context.Context) error {
 		return err
 	}
 	a.o.Logger.Info("the archive has forgotten all history before the point", "archive", a.o.Store.String(),
-		"histories_of_other_stores", len(a.man.strangers(a.own)))
+		"histories_of_other_stores", len(a.man.strangers(a.own)), "old_versions_remain", a.o.Store.KeepsVersions())
 	return nil
 }
 

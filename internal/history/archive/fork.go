@@ -234,7 +234,7 @@ func (a *Archiver) copyUpTo(
 		return own, false, err
 	}
 
-	o, err := a.upload(ctx, id, partObject(shard, g.Number, 0, end), src, end)
+	o, err := a.upload(ctx, nil, id, partObject(shard, g.Number, 0, end), src, end)
 	return segment{Number: g.Number, Start: g.Start, Parts: []part{{object: o, End: c.Offset, Sum: sum}}}, true, err
 }
 

@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -43,11 +44,12 @@ type FS struct {
 	// returns nil if the archive lacks that history.
 	Origin func() (fsys *FS, dir string, err error)
 
-	dir    string
-	files  map[string]*entry
-	dirs   map[string][]string
-	cache  *cache
-	guided bool // see useGuides
+	dir     string
+	files   map[string]*entry
+	dirs    map[string][]string
+	cache   *cache
+	guided  bool   // see useGuides
+	release func() // ends the use of the cache
 
 	history *history     // for Excerpt
 	fill    func() error // adds the files when they are first needed
@@ -67,6 +69,9 @@ type entry struct {
 
 	guide  func() *guide // fetches the guide of a sealed segment once; nil if there is none
 	rounds atomic.Int32  // see mayAskAgain
+
+	previous, next *entry       // of a segment, in its shard
+	readInRow      atomic.Int64 // bytes of the segments up to this one that readers have needed whole
 }
 
 // OpenFS opens the current history of an archive for reading. It appears as the directory dir of
@@ -194,6 +199,11 @@ func (f *FS) addSegment(shard int, g *segment, ms int64) {
 		e.guide = sync.OnceValue(func() *guide { return openGuide(f.cache, g) })
 	}
 	f.add(segmentFile(shard, g.Number, suffix), e)
+
+	before := path.Join(f.dir, segmentFile(shard, g.Number-1, ""))
+	if e.previous = cmp.Or(f.files[before+sealedSuffix], f.files[before+".seg"]); e.previous != nil {
+		e.previous.next = e
+	}
 }
 
 // describe lists the histories, except the one with the id but.
@@ -228,7 +238,7 @@ func (m *manifest) notes(h *history) (notes []string) {
 func newFS(s Store, c *cache) *FS {
 	return &FS{
 		dir: path.Clean(s.String()), files: make(map[string]*entry), dirs: make(map[string][]string), cache: c,
-		fill: func() error { return nil },
+		fill: func() error { return nil }, release: c.close,
 	}
 }
 
@@ -288,7 +298,7 @@ func (h *history) outline() ([]byte, error) {
 func (f *FS) Outage() error { return f.cache.failed() }
 
 // Close releases what was fetched. REQUIRES: all files are closed.
-func (f *FS) Close() { f.cache.close() }
+func (f *FS) Close() { f.release() }
 
 // add adds a file and its directories.
 func (f *FS) add(name string, e *entry) {

@@ -85,14 +85,17 @@ func (f *file) readObject(p []byte, i int, off int64) (int, error) {
 	// reader that keeps reading gets the whole object, which is then checked against the manifest.
 	objects := f.entry.objects
 	c, o := f.held[i], objects[i]
-	bundled := i > 0 && len(objects) >= mostHeld // the first part has the header
-	probe := c == nil && !bundled && len(p) <= probeBytes && f.probed < probes && o.Size > smallObject &&
-		!f.entry.unsealed && !f.fs.cache.has(o) && f.mayAskAgain()
+	bundled := f.entry.isBundled(i)
+	probe := c == nil && !bundled && int64(len(p)) <= min(probeBytes, o.Size/2) && f.probed < probes &&
+		o.Size > smallObject && !f.entry.unsealed && !f.fs.cache.has(o) && f.mayAskAgain()
 	if probe {
 		f.probed++
 	}
 	var err error
 	if c == nil && !probe {
+		if off > 0 || i > 0 { // more than the header is read
+			f.fs.readAhead(f.entry)
+		}
 		if bundled {
 			c, err = f.fs.cache.getBundle(objects[1:])
 		} else {

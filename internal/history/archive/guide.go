@@ -59,7 +59,7 @@ func (s *shardUpload) uploadGuide(ctx context.Context, g *segment, w *window, se
 	}
 	b.Write(summary)
 
-	o, err := s.a.upload(ctx, s.id, segmentFile(s.shard, g.Number, guideSuffix), bytes.NewReader(b.Bytes()),
+	o, err := s.a.upload(ctx, s.batch, s.id, segmentFile(s.shard, g.Number, guideSuffix), bytes.NewReader(b.Bytes()),
 		int64(b.Len()))
 	if err == nil {
 		g.Guide = &o

@@ -43,6 +43,7 @@ type history struct {
 	Sideline  *sideline       `json:"aside,omitempty"` // nil for a current history, and after an older kevy has written
 	// Cutover names the Redis whose place the store has taken, or is nil. It is read-only.
 	Cutover *sidefile.FollowedRedis `json:"cutover,omitempty"`
+	Gaps    []Gap                   `json:"gaps,omitempty"` // never changed in place
 }
 
 // contents says what the frames and sets of a history may have. It decides the version of the

@@ -12,10 +12,7 @@ func (s *Status) Info(field func(name, value string)) {
 	if lag > 0 {
 		lag = (lag + 999) / 1000
 	}
-	standby := "0"
-	if s.Standby {
-		standby = "1"
-	}
+	flag := map[bool]string{false: "0", true: "1"}
 
 	field("archive_place", s.Place)
 	field("archive_lag_sec", fmt.Sprint(lag))
@@ -33,7 +30,9 @@ func (s *Status) Info(field func(name, value string)) {
 	field("archive_lock_sec", fmt.Sprint(s.LockMS/1000))
 	field("archive_history", fmt.Sprint(s.History))
 	field("archive_current_history", fmt.Sprint(s.Current))
-	field("archive_standby", standby)
+	field("archive_standby", flag[s.Standby])
+	field("archive_encrypted", flag[s.Encrypted])
+	field("archive_keeps_versions", flag[s.KeepsVersions])
 	field("archive_status", string(s.State))
 	field("archive_failures", fmt.Sprint(s.Failures))
 	field("archive_consecutive_failures", fmt.Sprint(s.InRow))

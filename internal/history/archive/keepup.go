@@ -28,15 +28,18 @@ func (a *Archiver) keepingUp(ctx context.Context, work func(context.Context) err
 	go func() { done <- work(ctx) }()
 
 	duty, last := a.uploadLogs, &a.logsAt
-	every := a.interval()
+	every, backlog := a.interval(), a.backlog
 	if a.drafting || !a.isPublished() {
 		duty, last = a.renewLease, &a.renewedAt
+		backlog = nil
 		every = time.Duration(leaseMS(every)) * time.Millisecond / renewalsPerLease
 	}
 	for {
 		select {
 		case err := <-done:
 			return err
+		case <-backlog:
+			// The log can't wait for the interval.
 		case <-time.After(time.Until(last.Add(every))):
 		}
 
@@ -50,6 +53,7 @@ func (a *Archiver) keepingUp(ctx context.Context, work func(context.Context) err
 			cancel()
 			return cmp.Or(err, <-done)
 		case err != nil:
+			backlog = nil // or a store that refuses the log would be asked each second
 			a.o.Logger.Error("the archive can't be updated during a long upload", "archive", a.o.Store.String(),
 				"error", err)
 		}

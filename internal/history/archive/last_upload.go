@@ -43,7 +43,7 @@ func (a *Archiver) uploadCommitted(ctx context.Context, h *history) error {
 		}
 	}
 	a.own = h
-	return a.uploadUpTo(ctx, point, max(ms, h.CutMS))
+	return a.uploadInSteps(ctx, point, max(ms, h.CutMS))
 }
 
 // liesAhead reports whether a point is in the directory's log, and comes after the end of h.

@@ -61,7 +61,7 @@ func restoredCopy(t *testing.T, l *life, url string) *life {
 	t.Helper()
 	l.s.Clock.Advance(5)
 	c := &life{t: t, rng: l.rng, fs: crashfs.New(), store: l.store, s: l.s, o: l.o}
-	_, err := restoreTo(t, l.s.Clock, c.fs, url, history.Latest())
+	_, err := restoreTo(t.Context(), l.s.Clock, c.fs, url, history.Latest())
 	must(t, err)
 	c.open()
 	t.Cleanup(func() { _ = c.s.E.Close(false) })

@@ -250,6 +250,9 @@ func decodeManifest(b []byte) (*manifest, error) {
 	var v struct{ Version int }
 	newest := dataformat.All().Latest().Archive
 	if err := json.Unmarshal(doc, &v); err == nil && v.Version > newest {
+		if v.Version == envelopeVersion {
+			return nil, errEncrypted
+		}
 		return nil, fmt.Errorf("%w: archive version %d, newest known is %d", ErrVersion, v.Version, newest)
 	}
 	if !whole {

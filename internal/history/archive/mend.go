@@ -70,6 +70,7 @@ func (a *Archiver) checkIfDue(ctx context.Context) error {
 	lost, err := a.findLost(ctx, objects, sizes)
 	if err == nil {
 		a.checked = inventory{lost: lost, atMS: now, set: set, unmended: true}
+		a.read.atMS = 0
 	}
 	return err
 }
@@ -102,7 +103,7 @@ func hasSize(ctx context.Context, s Store, o object) (bool, error) {
 		n, err = io.Copy(io.Discard, r)
 		err = errors.Join(err, r.Close())
 	}
-	if errors.Is(err, fs.ErrNotExist) {
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, ErrCorrupt) { // an encrypted object that is cut
 		return false, nil
 	}
 	return n == 1, err

@@ -55,7 +55,7 @@ func TestBeforeDamage(t *testing.T) {
 			whole := content(t, l.store, name)
 			for _, how := range damages {
 				spoil(t, l.store, name, how)
-				r, err := restoreTo(t, l.s.Clock, vfs.NewMem(), url, history.BeforeDamage())
+				r, err := restoreTo(t.Context(), l.s.Clock, vfs.NewMem(), url, history.BeforeDamage())
 				if set := newestWholeSet(t, l.store, manifest); err != nil || r.Set != set || !states[r.Digest] {
 					t.Errorf("%s is %s: want a state from set %s on, got %+v, %v", name, how, set, r, err)
 				}
@@ -157,12 +157,13 @@ func TestOutageIsNoDamage(t *testing.T) {
 	for _, suffix := range []string{".sealed", ".seg", ".snap"} {
 		kind.Store(suffix)
 		stalls.Store(1)
-		if r, err := restoreTo(t, l.s.Clock, vfs.NewMem(), url, history.Latest()); err != nil || r.Digest != digestOf(l) {
+		r, err := restoreTo(t.Context(), l.s.Clock, vfs.NewMem(), url, history.Latest())
+		if err != nil || r.Digest != digestOf(l) {
 			t.Errorf("%s stalls once: %+v, %v", suffix, r, err)
 		}
 
 		stalls.Store(1 << 30)
-		_, salvage := restoreTo(t, l.s.Clock, vfs.NewMem(), url, history.BeforeDamage())
+		_, salvage := restoreTo(t.Context(), l.s.Clock, vfs.NewMem(), url, history.BeforeDamage())
 		src, done, err := source.Open(t.Context(), url)
 		must(t, err)
 		_, verify := history.Verify(src, history.VerifyOptions{})

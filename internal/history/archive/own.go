@@ -13,6 +13,7 @@ import (
 type Owner struct {
 	Seed    uint64
 	Lineage []log.Lineage // of shard 0
+	Recent  *Recent       // the downloads of its last question; may be nil
 }
 
 // errOnlyCopies is the error of OpenOwn if the archive has dropped the store's own history.
@@ -38,7 +39,11 @@ func OpenOwn(ctx context.Context, s Store, owner Owner) (fsys *FS, dir string, e
 			return nil, "", errOnlyCopies
 		}
 	}
-	return m.open(ctx, s, own)
+	fsys, dir, err = m.open(ctx, s, own)
+	if _, isS3 := baseOf(s).(*s3Store); err == nil && isS3 && owner.Recent != nil {
+		owner.Recent.lend(fsys)
+	}
+	return fsys, dir, err
 }
 
 // best returns the current history if it is suitable, or else the newest suitable one, or nil.

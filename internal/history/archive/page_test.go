@@ -1,6 +1,7 @@
 package archive_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -210,8 +211,8 @@ func TestLostRegionAfterManyFlushes(t *testing.T) {
 }
 
 // restoreOnStart fills a directory as archive-restore-on-start does.
-func restoreOnStart(t *testing.T, clock *gate.Clock, fs vfs.FS, url string) (*history.Restored, error) {
-	from, err := source.OpenAt(t.Context(), url, history.Latest(), nil)
+func restoreOnStart(ctx context.Context, clock *gate.Clock, fs vfs.FS, url string) (*history.Restored, error) {
+	from, err := source.OpenAt(ctx, url, history.Latest(), nil)
 	if err != nil {
 		return nil, err
 	}
@@ -234,7 +235,7 @@ func TestContainers(t *testing.T) {
 		l.s.Close()
 		l.s.Clock.Advance(dayMS)
 		l.fs, l.budgeted = crashfs.New(), true
-		_, err := restoreOnStart(t, l.s.Clock, l.fs, url)
+		_, err := restoreOnStart(t.Context(), l.s.Clock, l.fs, url)
 		must(t, err)
 		l.open()
 		l.minutes(day % 3)

@@ -39,7 +39,7 @@ func (a *Archiver) shrinkHead(ctx context.Context) error {
 	}
 	defer a.draft()()
 	w := pageWriter{h: a.own.clone(), put: func(plain string, b []byte) (object, error) {
-		return a.upload(ctx, a.own.ID, plain, bytes.NewReader(b), int64(len(b)))
+		return a.upload(ctx, nil, a.own.ID, plain, bytes.NewReader(b), int64(len(b)))
 	}}
 	if moved, err := w.moveOut(keepSets); err != nil || !moved {
 		return err

@@ -14,12 +14,13 @@ import (
 	"sync/atomic"
 
 	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/s3utils"
 )
 
 // s3PartBytes is how much of an object is sent at a time and kept in memory meanwhile. Larger
 // pieces are used for objects that would need more than s3Parts.
 const (
-	s3PartBytes = 16 << 20
+	s3PartBytes = 8 << 20
 	s3Parts     = 9000 // S3 allows 10,000
 )
 
@@ -87,11 +88,33 @@ func (s *s3Store) failed(op, name string, err error) error {
 // CRC32C in trailers, but some servers refuse them.) S3 shows an object only when it is complete.
 func (s *s3Store) Put(ctx context.Context, name string, src io.ReaderAt, size int64) error {
 	part := uint64(max(s3PartBytes, (size/s3Parts+s3PartBytes)/s3PartBytes*s3PartBytes))
-	_, err := s.client(ctx).PutObject(ctx, s.bucket, s.key(name), io.NewSectionReader(src, 0, size), size,
+	client, body := s.client(ctx), io.Reader(io.NewSectionReader(src, 0, size))
+
+	// The MD5 precedes the body, so the library keeps each part of a stream in memory. To Google it
+	// sends even the largest object as one part.
+	if once, ok := src.(*stream); ok {
+		body = once.Reader
+		if size > s3PartBytes && s3utils.IsGoogleEndpoint(*client.EndpointURL()) {
+			return s.putFromFile(ctx, name, body, size)
+		}
+	}
+	_, err := client.PutObject(ctx, s.bucket, s.key(name), body, size,
 		minio.PutObjectOptions{
 			ContentType: "application/octet-stream", PartSize: part, NumThreads: 1, SendContentMd5: true,
 		})
 	return s.failed("writing", name, err)
+}
+
+// putFromFile sends an object from a temporary file.
+func (s *s3Store) putFromFile(ctx context.Context, name string, body io.Reader, size int64) error {
+	f, err := tempFile()
+	if err != nil {
+		return err
+	}
+	if _, err = copyAll(f, body); err == nil {
+		err = s.Put(ctx, name, f, size)
+	}
+	return errors.Join(err, f.Close())
 }
 
 // root returns the prefix of all keys.

@@ -11,6 +11,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/minio/minio-go/v7"
@@ -40,6 +41,7 @@ var s3Addressing = map[string]minio.BucketLookupType{
 type s3Clients struct {
 	credentials *credentials.Credentials
 	role        role
+	versioned   atomic.Bool // see versionWatch
 
 	mu     sync.Mutex
 	client *minio.Client
@@ -76,7 +78,7 @@ func (c *s3Clients) configure(q url.Values) error {
 	c.credentials = credentials.NewChainCredentials(providers(&c.role))
 	o := minio.Options{
 		Secure: secure, BucketLookup: lookup, MaxRetries: 3, Creds: c.credentials,
-		Transport: throttledTransport{transport, s3ThrottlePause},
+		Transport: throttledTransport{versionWatch{transport, &c.versioned}, s3ThrottlePause},
 		Region:    cmp.Or(q.Get("region"), os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")),
 	}
 	if c.client, err = minio.New(host, &o); err == nil && o.Region != q.Get("region") {

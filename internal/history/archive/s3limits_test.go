@@ -107,7 +107,7 @@ func TestDamagedOnItsWay(t *testing.T) {
 			}
 		}}
 		srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if r.Method == http.MethodGet && strings.Contains(r.URL.Path, "/shard-") {
+			if r.Method == http.MethodGet && strings.Contains(r.URL.Path, "/shard-") && r.Header.Get("Range") == "" {
 				readBack.Store(true)
 			}
 			bucket.ServeHTTP(w, r)

@@ -105,13 +105,15 @@ func (a *Archiver) uploadSet(ctx context.Context, id string) error {
 	// The directory does not keep the set for the archive, and may remove it meanwhile.
 	p := setPart{ID: id, TimeMS: set.TimeMS, Keys: set.Keys(), Cursors: cursors}
 	dir := snapshot.Dir(a.dir.Path(), id)
+	b := a.newBatch(ctx)
+	defer b.close()
 	for i := range cursors {
 		if err := a.uploadLogsIfDue(ctx); err != nil {
 			return err
 		}
-		o, err := a.uploadFile(ctx, dir, id, path.Base(snapshot.ShardPath(dir, i)))
+		o, err := a.uploadFile(ctx, b, dir, id, path.Base(snapshot.ShardPath(dir, i)))
 		if errors.Is(err, fs.ErrNotExist) {
-			return a.abandon(ctx, &p)
+			return errors.Join(b.wait(ctx), a.abandon(ctx, &p))
 		}
 		if err != nil {
 			return err
@@ -120,7 +122,10 @@ func (a *Archiver) uploadSet(ctx context.Context, id string) error {
 	}
 
 	// The description goes last: without a manifest, it is the sign that a set is complete (lost.go).
-	o, err := a.uploadFile(ctx, dir, id, snapshot.SetFile)
+	if err := b.wait(ctx); err != nil {
+		return err
+	}
+	o, err := a.uploadFile(ctx, nil, dir, id, snapshot.SetFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return a.abandon(ctx, &p)
 	}
@@ -155,7 +160,7 @@ func (a *Archiver) abandon(ctx context.Context, p *setPart) (err error) {
 }
 
 // uploadFile uploads a file of a set.
-func (a *Archiver) uploadFile(ctx context.Context, dir, id, name string) (object, error) {
+func (a *Archiver) uploadFile(ctx context.Context, b *batch, dir, id, name string) (object, error) {
 	f, err := a.src.FS.Open(path.Join(dir, name))
 	if err != nil {
 		return object{}, err
@@ -164,6 +169,6 @@ func (a *Archiver) uploadFile(ctx context.Context, dir, id, name string) (object
 	if err != nil {
 		return object{}, errors.Join(err, f.Close())
 	}
-	o, err := a.upload(ctx, a.own.ID, setObject(id, name), f, size)
+	o, err := a.upload(ctx, b, a.own.ID, setObject(id, name), f, size)
 	return o, errors.Join(err, f.Close())
 }

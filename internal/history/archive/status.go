@@ -41,6 +41,9 @@ type Status struct {
 	ForgetWaits bool  // a PAST.FORGET waits for that lock
 	Overdue     bool  // the archive may have a value that history-max-age has ended
 
+	// KeepsVersions says that the bucket keeps what kevy deletes, as old versions.
+	KeepsVersions bool
+	Encrypted     bool
 	// CleanupErr is why objects that are no longer needed could not be deleted the last time.
 	CleanupErr error
 	// RestoredMS is when the server has restored its directory at its start, or 0.
@@ -185,6 +188,11 @@ func (a *Archiver) noteManifest() {
 	s.man, s.own = a.man, h
 	s.store, s.forget = a.o.Store, forget
 	s.RestoredMS = restoredMS
+	if !s.KeepsVersions && a.o.Store.KeepsVersions() {
+		s.KeepsVersions = true
+		a.o.Logger.Warn("the bucket keeps old versions, so retention frees no space and erased values remain, "+
+			"until a lifecycle rule of yours expires these versions", "archive", a.o.Store.String())
+	}
 	s.CheckedMS, s.LockMS = a.checked.atMS, a.man.LockMS
 	s.ForgetWaits = h != nil && a.man.waitingForgets(h) != nil
 	if h = cmp.Or(h, a.man.current()); h == nil {

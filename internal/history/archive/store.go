@@ -19,7 +19,7 @@ import (
 // Store stores objects by name. Names may contain slashes. A Store is safe for concurrent use.
 type Store interface {
 	// Put creates or replaces an object with the size bytes of src. When Put returns nil, the
-	// object is durable. An incomplete object is never visible.
+	// object is durable. An incomplete object is never visible. src may be a *stream.
 	Put(ctx context.Context, name string, src io.ReaderAt, size int64) error
 	// Get opens the size bytes from off on. A size of -1 means all of them.
 	// If the object does not exist, the error is fs.ErrNotExist.
@@ -45,6 +45,9 @@ type Store interface {
 	// Verifies reports whether the store has proven that it refuses an object of this size if the
 	// object is damaged on its way. If not, the writer must read the object back.
 	Verifies(ctx context.Context, size int64) bool
+	// KeepsVersions reports whether the store has shown so far that it keeps the old versions of
+	// objects that are deleted or replaced.
+	KeepsVersions() bool
 	// Abandoned deletes unfinished uploads that began before a time, if wanted returns true for
 	// their names.
 	Abandoned(ctx context.Context, before time.Time, wanted func(name string) bool) (removed int, err error)
@@ -101,6 +104,17 @@ func OpenStore(text string) (Store, error) {
 		return newS3Store(u)
 	}
 	return nil, fmt.Errorf("archive: %q: want file:///dir or s3://bucket/prefix", text)
+}
+
+// baseOf returns the folder or the bucket behind a store.
+func baseOf(s Store) Store {
+	switch wrapper := s.(type) {
+	case *watchedStore:
+		return baseOf(wrapper.Store)
+	case *encryptedStore:
+		return baseOf(wrapper.Store)
+	}
+	return s
 }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)

@@ -2,6 +2,7 @@ package archive_test
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"flag"
@@ -44,6 +45,9 @@ type storm struct {
 	rng     *rand.Rand
 	url     string
 	store   archive.Store
+	bare    archive.Store   // the same without a key
+	keys    []string        // the texts of the keys so far; nil for a plain archive
+	ctx     context.Context // has the key
 	clock   *gate.Clock
 	servers []*stormServer
 	limits  *limits      // nil if the bucket has none
@@ -60,7 +64,32 @@ type storm struct {
 // and pages, and breaks connections. After each step a judge restores.
 func TestStorm(t *testing.T) {
 	tier.Long(t)
-	runStorm(t, *stormSteps, nil)
+	runStorm(t, *stormSteps, nil, false)
+}
+
+// TestStormWithKey has an encrypted archive, which gets a second key in the middle.
+func TestStormWithKey(t *testing.T) {
+	tier.Full(t)
+	runStorm(t, max(*stormSteps, 300), nil, true)
+}
+
+// addKey adds a key to the key file. Each server uses it from its next start on.
+func (s *storm) addKey() {
+	s.keys = append(s.keys, newKey(s.t))
+	s.ctx = withKeys(s.t, s.keys...)
+	var err error
+	s.store, err = archive.Open(s.ctx, s.url)
+	must(s.t, err)
+	for _, x := range s.servers {
+		x.store = s.store
+	}
+}
+
+// manifest returns the head of the manifest.
+func (s *storm) manifest() []byte {
+	b, _, err := s.store.Load(s.ctx, "ARCHIVE", 1<<30)
+	must(s.t, err)
+	return b
 }
 
 // TestStormWithLimits has a bucket that limits rates, is slow, and often refuses deletions.
@@ -68,14 +97,14 @@ func TestStormWithLimits(t *testing.T) {
 	tier.Full(t)
 	l := newLimits(20 * time.Millisecond)
 	archive.ShortenS3Second(t, l.second)
-	runStorm(t, max(*stormSteps, 300), l)
+	runStorm(t, max(*stormSteps, 300), l, false)
 	t.Log(l.met)
 	if len(l.met) < 5 {
 		t.Error("the storm has not met all limits")
 	}
 }
 
-func runStorm(t *testing.T, steps int, l *limits) {
+func runStorm(t *testing.T, steps int, l *limits, encrypted bool) {
 	archive.SmallPages(t)
 	s := &storm{
 		t: t, rng: rand.New(rand.NewPCG(*stormSeed, 9)), clock: &gate.Clock{MS: 1_800_000_000_000},
@@ -92,6 +121,10 @@ func runStorm(t *testing.T, steps int, l *limits) {
 		panic(http.ErrAbortHandler)
 	})
 	s.store = openStore(t, s.url)
+	s.bare, s.ctx = s.store, t.Context()
+	if encrypted {
+		s.addKey()
+	}
 	defer func() {
 		for _, x := range s.servers {
 			s.kill(x)
@@ -101,6 +134,9 @@ func runStorm(t *testing.T, steps int, l *limits) {
 	s.write(s.add(crashfs.New(), nil))
 	s.passes()
 	for step := range steps {
+		if encrypted && step == steps/2 {
+			s.addKey()
+		}
 		s.clock.Advance(1 + s.rng.Int64N(40*time.Minute.Milliseconds()))
 		x := s.servers[s.rng.IntN(len(s.servers))]
 		t.Logf("step %d, %s: %s", step, x.o.Writer, s.step(x))
@@ -214,7 +250,7 @@ func (s *storm) step(x *stormServer) string {
 		return "restarts as a group"
 	case 6:
 		fs := crashfs.New()
-		r, err := restoreTo(s.t, s.clock, fs, fmt.Sprint(s.url, "&history=", x.a.Status().History), history.Latest())
+		r, err := restoreTo(s.ctx, s.clock, fs, fmt.Sprint(s.url, "&history=", x.a.Status().History), history.Latest())
 		if err != nil {
 			return "can't be restored" // the judge says whether that is right
 		}
@@ -285,7 +321,7 @@ func (s *storm) replaceByImport(x *stormServer) string {
 func (s *storm) restoreTwice(x *stormServer) string {
 	between, fs := vfs.NewMem(), crashfs.New()
 	url := fmt.Sprint(s.url, "&history=", x.a.Status().History)
-	if _, err := restoreTo(s.t, s.clock, between, url, history.Latest()); err != nil {
+	if _, err := restoreTo(s.ctx, s.clock, between, url, history.Latest()); err != nil {
 		return "can't be restored"
 	}
 	must(s.t, between.Rename(gate.Dir, "between"))
@@ -303,7 +339,7 @@ func (s *storm) restoreTwice(x *stormServer) string {
 // replaceContainer replaces a server by one that restores at its start. That gives no write up.
 func (s *storm) replaceContainer(x *stormServer) string {
 	fs := crashfs.New()
-	r, err := restoreOnStart(s.t, s.clock, fs, s.url)
+	r, err := restoreOnStart(s.ctx, s.clock, fs, s.url)
 	if err != nil {
 		return "has a successor that refuses to start"
 	}
@@ -331,7 +367,11 @@ func (s *storm) erase(x *stormServer) string {
 		s.t.Fatalf("other stores had the histories %v, and now have %v", before, after)
 	}
 	for _, name := range namesWith(s.t, s.store, ".seg.") {
-		if bytes.Contains(content(s.t, s.store, name), []byte(hidden)) {
+		b, _, err := s.store.Load(s.ctx, name, 1<<30)
+		if !errors.Is(err, archive.ErrCorrupt) { // an encrypted object that the storm has cut
+			must(s.t, err)
+		}
+		if bytes.Contains(b, []byte(hidden)) {
 			s.t.Fatalf("%s has the secret: %+v", name, x.a.Status())
 		}
 	}
@@ -350,7 +390,7 @@ type recorded struct {
 
 func (s *storm) histories() []recorded {
 	var m struct{ Histories []recorded }
-	must(s.t, json.NewDecoder(bytes.NewReader(content(s.t, s.store, "ARCHIVE"))).Decode(&m))
+	must(s.t, json.NewDecoder(bytes.NewReader(s.manifest())).Decode(&m))
 	return m.Histories
 }
 
@@ -371,7 +411,7 @@ func (s *storm) damagePage() string {
 		return "finds no page"
 	}
 	name, how := pages[s.rng.IntN(len(pages))], damages[s.rng.IntN(len(damages))]
-	spoil(s.t, s.store, name, how)
+	spoil(s.t, s.bare, name, how)
 	s.seen["lost pages"]++
 	return name + " is " + how
 }
@@ -405,7 +445,7 @@ func (s *storm) damage(x *stormServer) string {
 	objects := slices.DeleteFunc(names(s.t, s.store), func(name string) bool { return !strings.Contains(name, origin) })
 	objects = append(objects, fmt.Sprint("ARCHIVE.complete.", id))
 	name, how := objects[s.rng.IntN(len(objects))], damages[s.rng.IntN(len(damages))]
-	spoil(s.t, s.store, name, how)
+	spoil(s.t, s.bare, name, how)
 	s.damagedMS = s.clock.Now()
 	s.clock.Advance(1)
 	return name + " is " + how
@@ -417,9 +457,9 @@ func (s *storm) damage(x *stormServer) string {
 func (s *storm) passes() {
 	s.round()
 	for range 5 {
-		before := content(s.t, s.store, "ARCHIVE")
+		before := s.manifest()
 		s.round()
-		if bytes.Equal(before, content(s.t, s.store, "ARCHIVE")) {
+		if bytes.Equal(before, s.manifest()) {
 			return
 		}
 	}
@@ -463,7 +503,7 @@ func (s *storm) judge() {
 	}
 
 	s.breaks.Store(s.rng.Int32N(2))
-	r, err := restoreTo(s.t, s.clock, vfs.NewMem(), s.url, history.Latest())
+	r, err := restoreTo(s.ctx, s.clock, vfs.NewMem(), s.url, history.Latest())
 	for _, x := range s.servers {
 		if !x.running || x.a.Status().CheckedMS <= s.damagedMS {
 			continue
@@ -475,7 +515,7 @@ func (s *storm) judge() {
 				s.t.Fatalf("%s says ok, and the restore gives %+v, %v", x.o.Writer, r, err)
 			}
 		case !st.Standby: // the advice is to name the history
-			own, err := restoreTo(s.t, s.clock, vfs.NewMem(), fmt.Sprint(s.url, "&history=", st.History), history.Latest())
+			own, err := restoreTo(s.ctx, s.clock, vfs.NewMem(), fmt.Sprint(s.url, "&history=", st.History), history.Latest())
 			if err != nil || own.Digest != digestOf(x.life) {
 				s.t.Fatalf("%s says %v, and its history %d gives %+v, %v", x.o.Writer, st.Cause, st.History, own, err)
 			}
@@ -504,8 +544,8 @@ func (s *storm) judgeSalvage(refusal error) {
 	if problems(s.store) == "" {
 		s.t.Fatalf("a sound archive is refused: %v", refusal)
 	}
-	set := newestWholeSet(s.t, s.store, content(s.t, s.store, "ARCHIVE"))
-	r, err := restoreTo(s.t, s.clock, vfs.NewMem(), s.url, history.BeforeDamage())
+	set := newestWholeSet(s.t, s.store, s.manifest())
+	r, err := restoreTo(s.ctx, s.clock, vfs.NewMem(), s.url, history.BeforeDamage())
 	if err != nil && set == "" {
 		return
 	}
@@ -513,58 +553,4 @@ func (s *storm) judgeSalvage(refusal error) {
 	if _, known := s.states[r.Digest]; !known || (r.Set != set && set != "") {
 		s.t.Fatalf("the newest whole set is %q, and the restore gives %+v; a state that existed: %v", set, r.Plan, known)
 	}
-}
-
-// restoreTo does what kevy restore does.
-func restoreTo(t *testing.T, clock *gate.Clock, fs vfs.FS, url string, p history.Point) (*history.Restored, error) {
-	from, err := source.OpenAt(t.Context(), url, p, nil)
-	if err != nil {
-		return nil, err
-	}
-	defer from.Close()
-	return history.Restore(history.RestoreOptions{From: from.Source, Point: p, FS: fs, To: gate.Dir, Now: clock.Now})
-}
-
-var damages = []string{"missing", "empty", "cut"}
-
-// spoil damages an object in one of the ways of damages.
-func spoil(t *testing.T, s archive.Store, name, how string) {
-	t.Helper()
-	b, _, err := s.Load(t.Context(), name, 1<<30)
-	must(t, err)
-	must(t, s.Delete(t.Context(), name))
-	if size, stays := map[string]int{"empty": 0, "cut": len(b) / 2}[how]; stays {
-		must(t, s.Put(t.Context(), name, bytes.NewReader(b), int64(size)))
-	}
-}
-
-// newestWholeSet returns the id of the newest set in the head of the current history whose objects
-// all have their sizes, or "".
-func newestWholeSet(t *testing.T, s archive.Store, manifest []byte) (id string) {
-	t.Helper()
-	type object struct {
-		Name string
-		Size int64
-	}
-	var m struct {
-		Current   int
-		Histories []struct {
-			ID        int
-			Snapshots []struct {
-				ID    string
-				Files []object
-			}
-		}
-	}
-	must(t, json.NewDecoder(bytes.NewReader(manifest)).Decode(&m))
-	sizes := make(map[string]int64)
-	must(t, s.List(t.Context(), "", func(name string, size int64) { sizes[name] = size }))
-	for _, h := range m.Histories {
-		for _, set := range h.Snapshots {
-			if h.ID == m.Current && !slices.ContainsFunc(set.Files, func(o object) bool { return sizes[o.Name] != o.Size }) {
-				id = set.ID
-			}
-		}
-	}
-	return id
 }

@@ -9,8 +9,10 @@ import (
 )
 
 // upload writes an object and checks it. If an interrupted pass has left an object with the same
-// content, upload uses that one.
-func (a *Archiver) upload(ctx context.Context, id int, plain string, src io.ReaderAt, size int64) (object, error) {
+// content, upload uses that one. Unless b is nil, the object may arrive only by the time of b.wait.
+func (a *Archiver) upload(
+	ctx context.Context, b *batch, id int, plain string, src io.ReaderAt, size int64,
+) (object, error) {
 	// Only a young leftover is reused. Another server's sweep could delete an older one before the
 	// manifest names it.
 	left := a.orphans[plain]
@@ -32,6 +34,9 @@ func (a *Archiver) upload(ctx context.Context, id int, plain string, src io.Read
 		if same := (object{left.name, size, crc}); mayReuse && same.readBack(ctx, a.o.Store) == nil {
 			o = same
 			return nil
+		}
+		if b != nil {
+			return b.send(ctx, o, src)
 		}
 		return a.send(ctx, o, src)
 	})

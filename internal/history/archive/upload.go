@@ -33,7 +33,7 @@ func (a *Archiver) uploadLogs(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return a.uploadUpTo(ctx, ends, now)
+	return a.uploadInSteps(ctx, ends, now)
 }
 
 // uploadUpTo copies and publishes the frames before a consistent point. All frames up to the time
@@ -42,26 +42,29 @@ func (a *Archiver) uploadUpTo(ctx context.Context, ends []log.Cursor, cutMS int6
 	// Work on a copy and publish all shards together, so that the archive always ends at a consistent
 	// point.
 	defer a.draft()()
+	b, began := a.newBatch(ctx), time.Now()
+	defer b.close()
 	h := a.own.clone()
+	h.Gaps = a.gaps()
 	var gone []object
 	for i := range h.Shards {
-		replaced, err := a.uploadShard(ctx, h, i, ends[i])
+		replaced, err := a.uploadShard(ctx, b, h, i, ends[i])
 		if err != nil {
 			return fmt.Errorf("archive: shard %d: %w", i, err)
 		}
 		gone = append(gone, replaced...)
 	}
+	if err := b.wait(ctx); err != nil {
+		return err
+	}
+	added := max(0, size(h.objects())-size(a.own.objects()))
+	a.noteRate(added, time.Since(began))
 
 	h.CutMS, h.LastTxn = cutMS, a.dir.LastTxn()
-	h.LogBytes += max(0, size(h.objects())-size(a.own.objects()))
+	h.LogBytes += added
 	h.Activity = a.activityAfter(h)
 	if err := a.publish(ctx, h, gone); err != nil {
 		return err
-	}
-	if a.stopping {
-		if err := a.recordComplete(ctx, cutMS); err != nil {
-			return err
-		}
 	}
 	return a.setPin(a.own) // only now may the directory drop what was sent
 }
@@ -71,11 +74,11 @@ func (a *Archiver) uploadUpTo(ctx context.Context, ends []log.Cursor, cutMS int6
 //
 // The directory may at any time drop a segment whose frames are all in the archive. If that segment
 // is missed, the upload begins again with the segments that are left.
-func (a *Archiver) uploadShard(ctx context.Context, h *history, shard int, end log.Cursor) ([]object, error) {
+func (a *Archiver) uploadShard(ctx context.Context, b *batch, h *history, shard int, end log.Cursor) ([]object, error) {
 	l := a.dir.Log(shard)
 	for {
 		oldest := l.Oldest()
-		s := shardUpload{a: a, id: h.ID, shard: shard, log: l, part: &h.Shards[shard]}
+		s := shardUpload{a: a, batch: b, id: h.ID, shard: shard, log: l, part: &h.Shards[shard]}
 		err := s.uploadTo(ctx, end)
 		if missed := errors.Is(err, log.ErrGone) || errors.Is(err, fs.ErrNotExist); !missed || l.Oldest() == oldest {
 			return s.gone, err
@@ -94,20 +97,21 @@ func (a *Archiver) uploadLogsIfDue(ctx context.Context) error {
 
 func (a *Archiver) logsDue() bool { return time.Since(a.logsAt) >= a.interval() }
 
-// upToDate reports whether the archive has all frames.
+// upToDate reports whether the archive has all frames, and knows of all gaps.
 func (a *Archiver) upToDate() bool {
 	for i := range a.own.Shards {
 		if p := &a.own.Shards[i]; p.End != a.dir.Log(i).Tail() || a.needsBoundary(i, p, p.End) {
 			return false
 		}
 	}
-	return a.isPublished()
+	return a.isPublished() && slices.Equal(a.own.Gaps, a.gaps())
 }
 
 // shardUpload copies the new frames of one shard into a history.
 type shardUpload struct {
 	a     *Archiver
-	id    int // id of the history
+	batch *batch // nil: each upload ends before the next one
+	id    int    // id of the history
 	shard int
 	log   *log.Log
 	part  *shardPart
@@ -329,7 +333,7 @@ func (s *shardUpload) uploadSealed(ctx context.Context, g *segment, w *window) e
 
 // replace uploads a sealed file without changes, in place of the parts.
 func (s *shardUpload) replace(ctx context.Context, g *segment, src io.ReaderAt, size int64) error {
-	o, err := s.a.upload(ctx, s.id, segmentFile(s.shard, g.Number, sealedSuffix), src, size)
+	o, err := s.a.upload(ctx, s.batch, s.id, segmentFile(s.shard, g.Number, sealedSuffix), src, size)
 	if err != nil {
 		return err
 	}
@@ -366,8 +370,8 @@ func (s *shardUpload) addPart(ctx context.Context, g *segment, w *window, p part
 		}
 	}
 
-	o, err := s.a.upload(ctx, s.id, partObject(s.shard, g.Number, p.From, end), io.NewSectionReader(w, p.From, end-p.From),
-		end-p.From)
+	raw := io.NewSectionReader(w, p.From, end-p.From)
+	o, err := s.a.upload(ctx, s.batch, s.id, partObject(s.shard, g.Number, p.From, end), raw, raw.Size())
 	if err != nil {
 		return err
 	}

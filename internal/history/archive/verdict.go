@@ -49,6 +49,10 @@ func (a *Archiver) judge(h *history) verdict {
 		ids := strings.ReplaceAll(strings.Trim(fmt.Sprint(m.rivals()), "[]"), " ", " and ")
 		return verdict{StateAmbiguous, fmt.Errorf("a restore would refuse, because the current history lacks the data of "+
 			"history %s: %s", ids, advice)}
+	case (h != nil || (current != nil && nothingArchived)) && errors.Is(a.read.err, errUnread):
+		return verdict{StatePending, errUnread}
+	case a.read.err != nil && !errors.Is(a.read.err, errUnread):
+		return verdict{StateFailing, a.read.err}
 	case current != nil && nothingArchived && nothingToArchive && a.checked.restores(current):
 		return verdict{state: StateOK}
 	case h == nil && nothingArchived:

@@ -102,7 +102,7 @@ func (s *shardUpload) placeOf(ctx context.Context, g *segment, w *window) (log.P
 		if len(g.objects()) == 0 {
 			return info.Place, nil
 		}
-		archived, err := s.a.header(ctx, g)
+		archived, err := s.header(ctx, g)
 		if errors.Is(err, ErrCorrupt) && g.Number == info.Number {
 			return info.Place, nil
 		}
@@ -114,7 +114,7 @@ func (s *shardUpload) placeOf(ctx context.Context, g *segment, w *window) (log.P
 	to := log.Place{Number: g.Number, Previous: before.Number, PreviousBytes: info.PreviousBytes}
 	if !s.hasStart(info.Previous, before.Start) {
 		if to.PreviousBytes = before.bytes(); before.Sealed != nil {
-			head, err := s.a.header(ctx, before)
+			head, err := s.header(ctx, before)
 			if errors.Is(err, ErrCorrupt) { // that segment is lost, and the archive must go on
 				to.PreviousBytes = info.PreviousBytes
 				return to, nil
@@ -126,6 +126,14 @@ func (s *shardUpload) placeOf(ctx context.Context, g *segment, w *window) (log.P
 		}
 	}
 	return to, nil
+}
+
+// header reads the header of an archived segment, whose upload may still be under way.
+func (s *shardUpload) header(ctx context.Context, g *segment) (log.HeaderInfo, error) {
+	if err := s.batch.wait(ctx); err != nil {
+		return log.HeaderInfo{}, err
+	}
+	return s.a.header(ctx, g)
 }
 
 // hasStart reports whether the directory's segment with a number begins at c.

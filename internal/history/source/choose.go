@@ -13,6 +13,7 @@ import (
 	"github.com/kevydb/kevy/internal/base/words"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/history/archive/vault"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -30,8 +31,9 @@ type Opened struct {
 	// Close removes what was fetched. Call it after the last use.
 	Close func()
 
-	url    string // of the archive, without history=N
-	chosen bool   // the user has named the history
+	url    string     // of the archive, without history=N
+	key    *vault.Key // with which it was opened
+	chosen bool       // the user has named the history
 }
 
 // Inspect opens a place for a tool that only shows what is there. It does not refuse an ambiguous
@@ -47,7 +49,7 @@ func Inspect(ctx context.Context, place string) (*Opened, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &Opened{url: url, chosen: id != 0}
+	o := &Opened{url: url, key: archive.KeyOf(ctx), chosen: id != 0}
 	if o.Catalog, err = readCatalog(ctx, url); err != nil {
 		return nil, err
 	}
@@ -64,7 +66,7 @@ func Inspect(ctx context.Context, place string) (*Opened, error) {
 }
 
 func readCatalog(ctx context.Context, url string) (*archive.Catalog, error) {
-	store, err := archive.OpenStore(url)
+	store, err := archive.Open(ctx, url)
 	if err != nil {
 		return nil, err
 	}
@@ -174,7 +176,7 @@ func (o *Opened) At(ctx context.Context, p history.Point) (src history.Source, d
 	if o.chosen {
 		place = withHistory(o.url, fmt.Sprint(o.HistoryID))
 	}
-	later, err := OpenAt(ctx, place, p, nil)
+	later, err := OpenAt(archive.WithKey(ctx, o.key), place, p, nil)
 	if err != nil {
 		return src, nil, err
 	}
@@ -272,7 +274,7 @@ func (o *Opened) hasPoint(ctx context.Context, h *archive.Summary, p history.Poi
 // openWithoutManifest opens the objects of an archive whose manifest can't be read because of
 // cause. It writes nothing.
 func openWithoutManifest(ctx context.Context, place string, cause error) (*Opened, error) {
-	store, err := archive.OpenStore(Resolve(place))
+	store, err := archive.Open(ctx, Resolve(place))
 	if err != nil {
 		return nil, cause
 	}

@@ -50,7 +50,7 @@ func OpenGroups(
 
 // Catalogs describes the archives of a cluster's groups below a URL, and the one at the URL itself.
 func Catalogs(ctx context.Context, url string) (urls []string, catalogs []*archive.Catalog, err error) {
-	store, err := archive.OpenStore(url)
+	store, err := archive.Open(ctx, url)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -139,7 +139,7 @@ func openFolders(ctx context.Context, url, group string) (all []predecessor.Plac
 
 // openIfExists is openAll for a place that may have no archive.
 func openIfExists(ctx context.Context, url string) ([]predecessor.Place, error) {
-	store, err := archive.OpenStore(url)
+	store, err := archive.Open(ctx, url)
 	if err != nil {
 		return nil, err
 	}
@@ -197,7 +197,7 @@ func newestMarker(src history.Source) (marker *slot.Marker) {
 // no folder, it returns the URL itself, where the first group may continue an older archive.
 func groupStore(ctx context.Context, url, group string) (archive.Store, error) {
 	for _, place := range []string{archive.GroupURL(url, group), url} {
-		store, err := archive.OpenStore(place)
+		store, err := archive.Open(ctx, place)
 		if err != nil {
 			return nil, err
 		}

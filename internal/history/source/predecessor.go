@@ -9,6 +9,7 @@ import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/history/archive/vault"
 	"github.com/kevydb/kevy/internal/history/predecessor"
 	"github.com/kevydb/kevy/internal/history/remotedir"
 	"github.com/kevydb/kevy/internal/replgroup"
@@ -18,7 +19,7 @@ import (
 // SharePast lets the nodes of other groups read the history of a store, and returns the way to
 // theirs. archiveURL returns the node's setting, which may be "".
 func SharePast(
-	e *engine.Engine, network replgroup.Network, maps topology.Source, archiveURL func() string,
+	e *engine.Engine, network replgroup.Network, maps topology.Source, archiveURL func() string, key *vault.Key,
 ) *predecessor.Groups {
 	network.Handle(remotedir.Service, func(conn net.Conn) {
 		// The files must have all frames up to the marker.
@@ -33,7 +34,7 @@ func SharePast(
 		},
 		Archive: func(ctx context.Context, group string) ([]predecessor.Place, error) {
 			if url := archiveURL(); url != "" {
-				return openFolders(ctx, url, group)
+				return openFolders(archive.WithKey(ctx, key), url, group)
 			}
 			return nil, nil
 		},
@@ -46,7 +47,7 @@ func SharePast(
 			if archiveURL() == "" {
 				return members, nil, nil
 			}
-			store, err := archive.OpenStore(archiveURL())
+			store, err := archive.Open(archive.WithKey(ctx, key), archiveURL())
 			if err == nil {
 				archived, err = archive.Groups(ctx, store)
 			}

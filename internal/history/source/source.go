@@ -34,7 +34,7 @@ func OpenOwn(ctx context.Context, url, group string, owner archive.Owner) (src h
 	case url == "":
 		return src, nil, nil
 	case group == "":
-		store, err = archive.OpenStore(url)
+		store, err = archive.Open(ctx, url)
 	default:
 		store, err = groupStore(ctx, url, group)
 	}

@@ -5,13 +5,18 @@ package erasure
 import (
 	"cmp"
 	"math"
+	"net"
+	"slices"
+	"sync/atomic"
 
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/vfs/removal"
+	"github.com/kevydb/kevy/log"
 )
 
 // Pending names the places that may still have history from before the forgotten point, or from
@@ -26,6 +31,51 @@ func Pending(eng *engine.Engine, archived *archive.Status, replicas *replica.Pri
 	}
 	for _, addr := range replicas.Remembering(s.Before) {
 		places = append(places, "replica="+addr)
+	}
+	return places
+}
+
+// Versions names the old versions in the archive's bucket, if that keeps any. They stay until the
+// bucket's owner removes them, which kevy can't see. So nothing waits for this place.
+func Versions(archived *archive.Status) []string {
+	if archived != nil && archived.KeepsVersions {
+		return []string{"archive-versions"}
+	}
+	return nil
+}
+
+// Nodes knows which nodes of a replica group may have missed an erasure. The zero value is ready
+// for use. It is safe for concurrent use.
+type Nodes struct {
+	confirmed atomic.Pointer[[]log.Cursor] // the last point that all nodes were seen to have forgotten
+}
+
+// Absent names the nodes that are down, or have no link to the primary. They erase when they
+// return. A primary that has seen all nodes confirm a PAST.FORGET does not name those that stop
+// afterwards. group is nil outside a replica group.
+func (n *Nodes) Absent(eng *engine.Engine, group *replgroup.Status, replicas *replica.Primary) (places []string) {
+	before, confirmed := eng.Eraser().Status().Before, n.confirmed.Load()
+	settled := before == nil || (confirmed != nil && slices.Equal(*confirmed, before))
+	if group == nil || (settled && eng.Eraser().MaxAge() == 0) {
+		return nil
+	}
+
+	// A node that has just stopped still counts as reachable and in sync. Only its link is gone.
+	awaits := !settled && !eng.IsReplica()
+	allForgot := awaits && replicas.MembersForgot(before) &&
+		!slices.ContainsFunc(group.Nodes, func(node replgroup.NodeStatus) bool { return !node.InSync })
+	linked := map[string]bool{}
+	for _, l := range replicas.Replicas() {
+		linked[net.JoinHostPort(l.Host, l.Port)] = true
+	}
+	for i := range group.Nodes {
+		node := &group.Nodes[i]
+		if !node.Reachable || (awaits && !allForgot && !node.Primary && !linked[node.Addr()]) {
+			places = append(places, "node="+node.Addr())
+		}
+	}
+	if allForgot && places == nil {
+		n.confirmed.Store(&before)
 	}
 	return places
 }

@@ -6,6 +6,7 @@
 {{- $defaults := dict "KEVY_ARCHIVE_URL" $v.archive.url "KEVY_MAXMEMORY" $maxmemory }}
 {{- $defaults = merge $defaults (dict "KEVY_LOGFORMAT" "json" "KEVY_SHUTDOWN_TIMEOUT" "50") }}
 {{- with $v.archive.lockTime }}{{ $_ := set $defaults "KEVY_ARCHIVE_LOCK_TIME" . }}{{ end }}
+{{- if $v.archive.existingKeySecret }}{{ $_ := set $defaults "KEVY_ARCHIVE_KEY_FILE" "/archive-key/key" }}{{ end }}
 {{- if $v.archive.restoreOnStart }}{{ $_ := set $defaults "KEVY_ARCHIVE_RESTORE_ON_START" "yes" }}{{ end }}
 {{- include "kevy.env" (dict "own" (include "kevy.ownSettings" .) "env" (mergeOverwrite $defaults $v.env)) | trim }}
 {{- end }}

@@ -86,12 +86,19 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: tmp, mountPath: /tmp}
+            {{- if $.Values.archive.existingKeySecret }}
+            - {name: archive-key, mountPath: /archive-key, readOnly: true}
+            {{- end }}
             {{- if $.Values.tls.enabled }}
             - {name: tls, mountPath: /tls, readOnly: true}
             {{- end }}
       volumes:
         - name: tmp
           emptyDir: {}
+        {{- with $.Values.archive.existingKeySecret }}
+        - name: archive-key
+          secret: {secretName: {{ quote . }}, defaultMode: 0440}
+        {{- end }}
         {{- if $.Values.tls.enabled }}
         {{- include "kevy.tlsVolume" $ | nindent 8 }}
         {{- end }}

@@ -58,6 +58,33 @@ func TestMaxAge(t *testing.T) {
 	server.wantLog(`history was removed.* reason=max-age from=20`)
 }
 
+// A node that has missed a PAST.FORGET is pending. One that stops after it has erased is not.
+func TestForgetWithAStoppedNode(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	g := group.Start(t, group.Options{})
+	primary := g.WaitInSync(g.Nodes...)
+	absent := g.Others(primary)[0]
+	primary.Must("SET", "a", "secret-of-ada")
+	primary.Must("DEL", "a")
+	absent.Kill()
+	primary.Must("SET", "b", "committed without the node")
+	primary.Must("PAST.FORGET", "BEFORE", "latest")
+	if got := primary.Info("forget_pending"); !strings.Contains(got, "node="+absent.Addr()) {
+		t.Fatalf("forget_pending is %s", got)
+	}
+
+	absent.Start()
+	primary = g.WaitInSync(g.Nodes...)
+	wait.For(t, "nothing is pending", func() bool { return primary.Info("forget_pending") == "none" })
+	gone(t, absent.Dir, "secret-of-ada")
+	g.Others(primary)[0].Kill()
+	primary.Must("SET", "b", "again")
+	if got := primary.Info("forget_pending"); got != "none" {
+		t.Errorf("forget_pending is %s", got)
+	}
+}
+
 // A node that is down stays pending, and erases when it returns.
 func TestMaxAgeInGroup(t *testing.T) {
 	tier.Long(t)
