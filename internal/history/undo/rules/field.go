@@ -82,7 +82,7 @@ func (t *trial) runSave(c *Change, id Part, loaded Value, text []byte) (done boo
 	case skipped:
 		// The repair of another client's damage has saved this damage again.
 		if p := t.claimedPart(id); p != nil && c.repairs {
-			p.carried, t.repeatsSave = true, true
+			p.carriedAt, t.repeatsSave = t.running, true
 		}
 	}
 	return false, nil
@@ -98,11 +98,11 @@ func (t *trial) repeatSave(c *Change, id Part, loaded Value, text []byte) (done 
 		// Only bad writes have kept the session alive. Its client would have had to create it again.
 		return false, nil
 	case loaded.is(text):
-		t.historyOf(id).carried = base != loaded
+		t.noteCarried(t.historyOf(id), base != loaded)
 		return true, nil
 	case loaded.Text == string(text) && base.Exists:
 		// HSETEX saves the same text, and changes only the field's TTL.
-		t.touchMembers(id, c).carried = base.Text != loaded.Text
+		t.noteCarried(t.touchMembers(id, c), base.Text != loaded.Text)
 		return true, t.setPart(id, []byte(base.Text), state.NoDeadline)
 	case !jsonfield.MayBeObject(text):
 		return false, nil
@@ -119,7 +119,7 @@ func (t *trial) repeatSave(c *Change, id Part, loaded Value, text []byte) (done 
 		// The part is one value. A client that has only spelled it differently has not changed it.
 		same := jsonfield.Equal(before, after)
 		if same {
-			t.historyOf(id).carried = true
+			t.historyOf(id).carriedAt = t.running
 		}
 		return same, nil
 	}
@@ -128,8 +128,17 @@ func (t *trial) repeatSave(c *Change, id Part, loaded Value, text []byte) (done 
 	m.text = jsonfield.Rebase(m.text[:0], before, after, onto, func(path jsonfield.Path, now, former *jsonfield.Value) {
 		p.memberHistory().overwrite(t.running, path, former, !c.InTransaction && jsonfield.Equal(now, former))
 	})
-	p.carried, p.rebasedAt = string(m.text) != after.Text(), t.running
+	t.noteCarried(p, string(m.text) != after.Text())
+	p.rebasedAt = t.running
 	return true, t.setPart(id, m.text, state.NoDeadline)
+}
+
+// noteCarried notes whether the running save has written a bad value again.
+func (t *trial) noteCarried(p *partHistory, carries bool) {
+	p.carriedAt = 0
+	if carries {
+		p.carriedAt = t.running
+	}
 }
 
 // touchMembers notes that the running save c has changed a part, but has not replaced all of it.
@@ -170,9 +179,9 @@ func (m *Memory) objects(first, second string) (a, b *jsonfield.Value, ok bool) 
 
 // repairedParts returns the parts from which the verdict removes what others' saves have carried.
 func (v *verdict) repairedParts() (parts []Part) {
-	for _, e := range v.edits {
-		if e.carried {
-			parts = append(parts, e.Part)
+	for p := range v.claimedValueParts {
+		if p.carriedAt > v.wipedAt(p) && v.outcomes[p.number] == takenBack && !v.expired {
+			parts = append(parts, p.Part)
 		}
 	}
 	return parts

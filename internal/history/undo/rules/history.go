@@ -25,7 +25,7 @@ type partHistory struct {
 	countedTwice bool // increments have gone through numbers that the part has had before
 
 	// Only a trial by field sets these.
-	carried   bool           // somebody else has saved a bad value again, and the merged part is without it
+	carriedAt int            // the index of others' last save, if that has written a bad value again; or 0
 	rebasedAt int            // the index of the last save that was repeated member by member, or 0
 	members   *memberHistory // may be nil
 }
@@ -117,7 +117,6 @@ func (t *trial) touch(id Part, c *Change) {
 	if replaces {
 		// After SET n 5, an earlier overflow of n no longer matters.
 		p.replacedAt, p.obstacle = t.running, ""
-		p.carried = false
 	}
 
 	// After a bad transfer of 50 from a to b, a lone "SET b 100" may be a repair. "DECRBY b 50" is
