@@ -230,6 +230,7 @@
 //	sealsort.go                         sorting the frames of a chunk by key
 //	sealaddress.go                      the list of a chunk's addresses
 //	unseal.go, filter.go                reading sealed segments, in order and by key prefix
+//	filter_cache.go, skip.go            the matches of a prefix in a chunk; jumping to an offset
 //	neartime.go                         finding the frames of a time in a segment
 //	keyindex.go                         filters in memory that say where a key's frames may be
 //	seal.go                             replacing ended segments by sealed ones

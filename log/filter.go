@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"sort"
 
 	"github.com/kevydb/kevy/internal/vfs"
 )
@@ -14,6 +15,7 @@ import (
 // decoding the others.
 type matchFinder struct {
 	prefixes [][]byte
+	cached   bool // it shares what it finds: a consumer reads a chunk in many requests
 	view     *sealedView
 	chunk    int // the chunk that list belongs to, -1: none
 	list     []match
@@ -27,8 +29,16 @@ type match struct {
 	frame []byte // its bytes; nil: the chunk is plain, so the frame must be read in order
 }
 
-func (x *matchFinder) open(v *sealedView) {
+// open begins to search a segment at an offset. It returns false if a consumer wants so much there
+// that it had better read all frames, from the cache of whole chunks.
+func (x *matchFinder) open(v *sealedView, off uint64) bool {
 	x.view, x.chunk, x.list, x.at, x.streamed = v, -1, nil, 0, indexEntry{}
+	if i := v.index.of(off); x.cached && i < len(v.index.chunks) {
+		if found, err := x.share(i); err == nil && found.dense { // next reports the error
+			x.view = nil
+		}
+	}
+	return x.view != nil
 }
 
 // prefetch tells a remote file which buckets have the wanted frames from off up to limit.
@@ -68,6 +78,7 @@ func (x *matchFinder) next(off, limit uint64) (at uint64, frame []byte, err erro
 			if err := x.load(i); err != nil {
 				return 0, nil, err
 			}
+			x.at = sort.Search(len(x.list), func(j int) bool { return c.off+uint64(x.list[j].n) >= off })
 		}
 		for ; x.at < len(x.list); x.at++ {
 			if h := &x.list[x.at]; c.off+uint64(h.n) >= off {
@@ -80,13 +91,25 @@ func (x *matchFinder) next(off, limit uint64) (at uint64, frame []byte, err erro
 
 // load finds the wanted frames of chunk i.
 func (x *matchFinder) load(i int) error {
-	c := &x.view.index.chunks[i]
-	x.chunk, x.list, x.at = -1, x.list[:0], 0
-	buckets, err := x.view.table(c)
+	x.chunk = -1
+	if x.cached {
+		if found, err := x.share(i); err == nil && !found.dense {
+			x.chunk, x.list = i, found.list
+			return nil
+		}
+		x.list = nil // others may use the last one
+	}
+	buckets, err := x.view.table(&x.view.index.chunks[i])
 	if err != nil {
 		return err
 	}
+	return x.decode(i, buckets)
+}
 
+// decode fills the list from the buckets of chunk i.
+func (x *matchFinder) decode(i int, buckets []bucket) error {
+	c := &x.view.index.chunks[i]
+	x.list = x.list[:0]
 	for j := range buckets {
 		k := &buckets[j]
 		switch {
@@ -192,6 +215,7 @@ func (r *Reader) moveTo(off uint64) {
 // or whose bytes are spread over several chunks.
 func (r *Reader) stream(off uint64) (*Frame, error) {
 	at := r.s.off
+	r.s.ahead = 0 // most groups are short
 	if err := r.seg.seek(&r.s, r.handle, off, r.seg.end.Load(), r.matches.streamed); err != nil {
 		err = endIsDamage(&r.s, err)
 		r.s.off, r.s.inGroup = at, false

@@ -87,7 +87,7 @@ func (l *Log) NewReader(c Cursor, o ReaderOptions) (*Reader, error) {
 	}
 	r := &Reader{l: l, o: o, gen: c.Generation, off: c.Offset}
 	if !anyEmpty(o.Prefixes) {
-		r.matches.prefixes = o.Prefixes
+		r.matches.prefixes, r.matches.cached = o.Prefixes, o.Feed
 	}
 	if o.WholeKeys && !o.Groups {
 		o.Keys = o.Prefixes
@@ -202,17 +202,22 @@ func (r *Reader) Next() (*Frame, error) {
 		if err := r.ready(); err != nil {
 			return nil, err
 		}
-		f, err := r.step()
-		if f != nil {
-			if r.o.Feed {
-				f.TimeMS = r.seg.shownMS(f)
-			}
-			return f, nil
-		}
-		if err := r.stopped(err); err != nil {
-			return nil, err
+		if f, err := r.try(); f != nil || err != nil {
+			return f, err
 		}
 	}
+}
+
+// try returns the next frame, or nil if the caller shall try again.
+func (r *Reader) try() (*Frame, error) {
+	f, err := r.step()
+	if f == nil {
+		return nil, r.stopped(err)
+	}
+	if r.o.Feed {
+		f.TimeMS = r.seg.shownMS(f)
+	}
+	return f, nil
 }
 
 // NextRaw returns the next frames as they are stored, and the cursor of the first. It returns at
@@ -282,40 +287,47 @@ func (r *Reader) step() (*Frame, error) {
 	return r.s.Next()
 }
 
-// proceed finds out how far the reader may go now, and enters the next generation if this one is
-// read to its end. Afterwards the reader is placed on a frame below r.limit. At the limit proceed
-// returns io.EOF.
+// proceed places the reader on a frame below r.limit. At the limit it returns io.EOF.
 func (r *Reader) proceed() error {
+	limit, err := r.Limit()
+	if err != nil {
+		return err
+	}
+	r.limit = limit
+	return r.place(r.Cursor())
+}
+
+// Limit returns the offset up to which the reader may go now. It first enters the next generation
+// if this one is read to its end. At the limit it returns io.EOF. It is for kevy's own feed.
+func (r *Reader) Limit() (uint64, error) {
 	if r.closed {
-		return ErrClosed
+		return 0, ErrClosed
 	}
 	r.l.noteRead()
 	for {
 		limit, child, err := r.bounds()
 		if err != nil {
-			return err
+			return 0, err
 		}
 
 		if r.keys != nil && r.Cursor().Offset < limit {
 			limit = r.skipOthers(limit)
 		}
-		c := r.Cursor()
-		if c.Offset < limit {
-			r.limit = limit
-			return r.place(c)
+		if r.Cursor().Offset < limit {
+			return limit, nil
 		}
 
 		if child == 0 {
 			if err := r.l.Err(); errors.Is(err, ErrClosed) {
-				return err
+				return 0, err
 			}
-			return io.EOF
+			return 0, io.EOF
 		}
 
 		// The generation is read to its end. Continue in its child if the segments are linked.
 		if crossed, err := r.toFork(child); err != nil || !crossed {
 			if err != nil {
-				return err
+				return 0, err
 			}
 			continue
 		}
@@ -393,8 +405,7 @@ func (r *Reader) enter(seg *segment, c Cursor) error {
 	}
 	r.closeSegment()
 	src, end := r.source(h), seg.end.Load()
-	if h.view != nil && len(r.matches.prefixes) > 0 {
-		r.matches.open(h.view)
+	if h.view != nil && len(r.matches.prefixes) > 0 && r.matches.open(h.view, c.Offset) {
 		r.matches.prefetch(c.Offset, r.limit)
 		r.s.open(src, h.name, seg.shard, c, end, end)
 	} else if err := seg.seekIn(src, &r.s, h, c.Offset, end, indexEntry{}); err != nil {

@@ -68,7 +68,7 @@ func readFuzzed(t *testing.T, h *handle, frames []seen) {
 		}
 	}
 	q := matchFinder{prefixes: [][]byte{[]byte("user:")}}
-	q.open(h.view)
+	q.open(h.view, 0)
 	for off := s.base; ; {
 		at, _, err := q.next(off, ^uint64(0))
 		if errors.Is(err, io.EOF) || errors.Is(err, ErrCorrupt) {

@@ -299,6 +299,8 @@ func bucketFrames(bits []byte, want, limit int) ([]uint32, error) {
 type chunkCache struct {
 	mu   sync.Mutex
 	list [cachedChunks]cachedChunk // the most recently used chunk first
+
+	matches matchCache
 }
 
 // cachedChunks is the number of chunks in a directory's cache. So the cache takes at most that many

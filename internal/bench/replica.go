@@ -201,7 +201,7 @@ func (b *replicaBench) write(ctx context.Context) (row ReplicaRow, err error) {
 
 // detach makes the replica ask where nobody is: it stays a replica.
 func (b *replicaBench) detach() error {
-	port, err := freePort()
+	port, err := FreePort()
 	if err != nil {
 		return err
 	}

@@ -75,7 +75,7 @@ type Server struct {
 // answers.
 func Start(name, path, dir string, command Command) (*Server, error) {
 	for try := 1; ; try++ {
-		port, err := freePort()
+		port, err := FreePort()
 		if err != nil {
 			return nil, err
 		}
@@ -103,7 +103,8 @@ func startOn(port int, name, path, dir string, command Command) (*Server, error)
 
 func loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
 
-func freePort() (int, error) {
+// FreePort returns a port of 127.0.0.1 that nobody listens on.
+func FreePort() (int, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return 0, err

@@ -16,7 +16,7 @@ import (
 // OpenTLS makes a server on this machine open a TLS port, with a new self-signed certificate. It
 // writes the certificate and its key to a new file in dir. It returns a target for Load.
 func OpenTLS(t *Target, dir string) (*Target, error) {
-	port, err := freePort()
+	port, err := FreePort()
 	if err != nil {
 		return nil, err
 	}

@@ -113,6 +113,10 @@ var feedBenchmarks = []benchmark{
 		crowdFlags, runCrowd, namedServers,
 	},
 	{
+		"return", "up to 10,000 consumers with prefixes that are behind, beside the watches of etcd",
+		returnFlags, runReturn, namedServers,
+	},
+	{
 		"drain", "FEED.READ and FEED.FOLLOW of a backlog, compared with the same bytes from a plain sender",
 		drainFlags, onTarget(bench.Drain, "--feed-buffer-size", "1gb"), serverAtAddr,
 	},

@@ -282,6 +282,25 @@ func runCrowd(ctx context.Context, o *benchOptions, args []string) (any, error) 
 	return crowd.Run(ctx, o.crowd, peers)
 }
 
+func returnFlags(fs *pflag.FlagSet, o *benchOptions) {
+	c := &o.crowd
+	fs.StringVar(&c.Cells, "cells", "", "only cells whose name matches this regular expression, such as away-1000/")
+	setShort(fs.Lookup("cells"), "^(restart-500|quiet-200|sealed-half|poll)/(kevy-2cpus$|etcd)")
+	fs.IntVar(&c.Rounds, "rounds", 3, "runs of each cell")
+	fs.DurationVar(&c.Time, "time", 5*time.Second, "how long the consumers are away, and the writer goes on afterwards")
+	fs.Uint64Var(&c.Backlog, "frames", 200_000, "writes that the consumers have missed where nobody writes")
+	c.Rate = 1 // each case has its own
+	machineFlags(fs, o)
+}
+
+func runReturn(ctx context.Context, o *benchOptions, args []string) (any, error) {
+	peers, err := o.peers(args, crowd.Machines[:2])
+	if err != nil {
+		return nil, err
+	}
+	return crowd.Return(ctx, o.crowd, peers)
+}
+
 func compareFlags(fs *pflag.FlagSet, o *benchOptions) {
 	c := &o.compare
 	fs.BoolVar(&c.Full, "full", false, "all cells instead of the quick selection")

@@ -53,10 +53,26 @@ func (e *Engine) SetPolicy(p log.Policy) {
 // RepliesWait reports whether Settle may have to wait for the disk.
 func (e *Engine) RepliesWait() bool { return e.safe.waits() }
 
-// hurryAll starts to make everything safe that has been appended.
+// ShowSafe shows readers of the log the transactions that have become safe. Usually the reply that
+// waits for a transaction does that, but its client may be gone. It does not wait.
+func (e *Engine) ShowSafe() { e.txns.settle() }
+
+// Abandon makes the writes of a client that is gone safe and visible. It may wait for the disk.
+func (e *Engine) Abandon(t *Ticket) {
+	if done, err := e.Settle(t); !done && err == nil { // the log keeps its error
+		e.hurryAll()
+	}
+}
+
+// hurryAll starts to make everything safe that has been appended, and shows it then.
 func (e *Engine) hurryAll() {
 	for _, sh := range e.shards {
-		e.safe.hurry(sh.log(), sh.log().Appended())
+		l := sh.log()
+		tail := l.Tail()
+		if e.safe.waits() && e.txns.last.Load() != e.txns.settled.Load() {
+			l.OnDurableTo(tail, e.txns.settle)
+		}
+		e.safe.hurry(l, tail.Offset)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
 
@@ -25,6 +26,8 @@ type command interface {
 	// cost returns the bytes of recent frames that the request has to read. ok is false if it needs
 	// the log.
 	cost(v *recent) (bytes int64, ok bool)
+	// fits reports whether the request's nth cursor can have this checksum before it.
+	fits(dir *log.Dir, n int, sum uint32) bool
 	// replyFrom writes the reply from recent frames, unless it finds nothing and waits for more.
 	replyFrom(v *recent, w *resp.Writer) (done bool, err error)
 	// reply writes the reply, with all the reading and waiting that this takes.
@@ -64,6 +67,9 @@ func (c *Call) Try(w *resp.Writer, spent *int64, wake func()) Outcome {
 			return Deferred
 		}
 		cost, ok := c.command.cost(v)
+		if (!ok || cost > callBudget) && c.skipByIndex(v) {
+			cost, ok = 0, true
+		}
 		if !ok || cost > callBudget || *spent >= turnBudget {
 			return Deferred
 		}
@@ -97,7 +103,9 @@ func (c *Call) Run(ctx context.Context, w *resp.Writer) {
 
 	// The next poll of a client that keeps up is to be answered from memory.
 	if c.err == nil && c.by.Client != nil && c.dir != nil && c.dir.Err() == nil && c.behind() <= defaultCount {
-		c.f.tailerOf(c.dir)
+		if t := c.f.tailerOf(c.dir); c.searched && c.block < 0 {
+			t.expectPoll()
+		}
 	}
 	c.finish(w, start)
 }

@@ -34,6 +34,7 @@ type consumer struct {
 	firstShard int
 	dir        *log.Dir // that it has read; nil before the first read
 	validIn    *log.Dir // where the position is known to belong to the history, or nil
+	searched   bool     // it has looked for its prefixes in many frames
 
 	block   time.Duration // as in Request
 	began   time.Time
@@ -49,6 +50,7 @@ type consumer struct {
 func (c *consumer) begin(f *Feed, by *Caller, filter *Filter, block time.Duration) {
 	c.f, c.by = f, *by
 	c.filter, c.block = filter, block
+	filter.keys = ranges(filter.Prefixes)
 	if !by.MayBlock {
 		c.block = -1
 	}
@@ -145,6 +147,9 @@ func (c *consumer) sleep(ctx context.Context) error {
 		return nil
 	}
 	c.expire()
+	if errors.Is(context.Cause(ctx), ErrStopping) {
+		return nil
+	}
 	return ended(ctx)
 }
 
@@ -163,6 +168,10 @@ func (c *consumer) pause(ctx context.Context) (bool, error) {
 // ErrTimeUp is the cause to cancel a read's context with if the read shall end as if its BLOCK time
 // were over.
 var ErrTimeUp = errors.New("feed: the time is up")
+
+// ErrStopping is the cause for a server that stops. A request that sleeps ends as with ErrTimeUp,
+// so its consumer gets the newest position. One that still searches gets ErrStoreClosed.
+var ErrStopping = errors.New("server: shutting down")
 
 // ended returns the error of a read whose context has ended. It is nil for ErrTimeUp.
 func ended(ctx context.Context) error {

@@ -22,7 +22,8 @@ import (
 type countingFS struct {
 	vfs.FS
 
-	read, opened atomic.Int64
+	read, bytes, opened atomic.Int64
+	delay               atomic.Int64 // of each read
 }
 
 type countingFile struct {
@@ -43,6 +44,8 @@ func (c *countingFS) Open(name string) (vfs.File, error) {
 
 func (f countingFile) ReadAt(p []byte, at int64) (int, error) {
 	f.fs.read.Add(1)
+	f.fs.bytes.Add(int64(len(p)))
+	time.Sleep(time.Duration(f.fs.delay.Load()))
 	return f.File.ReadAt(p, at)
 }
 
@@ -134,7 +137,7 @@ func TestCrowdSleepsThroughOtherKeys(t *testing.T) {
 	// Only the tailer has had readers. They go to a file for their first frames, and when the log's
 	// housekeeping keeps them from the write buffer.
 	tail := b.f.tailer.Load()
-	if decoded, logged := tail.read.Load(), tail.logBytes(); decoded != logged {
+	if decoded, logged := tail.read.Load(), logBytes(b.dir); decoded != logged {
 		t.Errorf("the tailer has decoded %d bytes of a log of %d", decoded, logged)
 	}
 	if reads := fs.read.Load(); reads > int64(len(crowd))/4 || fs.opened.Load() != 0 {
@@ -307,7 +310,7 @@ func TestReturningClientIsThrottledUpToTheTail(t *testing.T) {
 
 func TestCrowdedLaneRests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		for readers, want := range map[int]time.Duration{1: timeSlice, 10: 19 * timeSlice} {
+		for readers, want := range map[int]time.Duration{1: longestRest, 10: 19 * longestRest} {
 			far, began := &lane{slots: make(chan struct{}, 1), throttled: true}, time.Now()
 			var reading sync.WaitGroup
 			for range readers {
@@ -316,8 +319,8 @@ func TestCrowdedLaneRests(t *testing.T) {
 					if err := slot.take(); err != nil {
 						t.Error(err)
 					}
-					time.Sleep(timeSlice)
-					slot.release()
+					time.Sleep(longestRest)
+					far.leave(longestRest, 1)
 				})
 			}
 			reading.Wait()

@@ -17,9 +17,11 @@
 //	tailer.go, sleepers.go          the one reader of new frames, and whom it wakes
 //	recent.go, lanes.go             new frames in memory; taking turns at the log's files
 //	sieve.go                        passes recent frames of other prefixes quickly
+//	behind.go                       the index for requests that are behind
 //
 // The packages in this folder:
 //
+//	search       finds the frames of a prefix in the log, once for all consumers
 //	feedclient   reads the feed of one server over the network
 //	oldvalue     what a change has replaced: how it is recorded, stored and sent
 //	clusterfeed  follows the feeds of all groups of a cluster, in the order of each key
@@ -33,9 +35,14 @@
 //
 //   - Recent frames serve a consumer that keeps up. An event loop answers it in place (Call.Try).
 //     Memory answers only what is certain. Every error and every gap comes from the log.
-//   - The log's files serve all others, on a goroutine. A few read at a time, in short slices.
+//   - The log's files serve all others, on a goroutine. A few read at a time, the oldest first.
+//     Each searches for the prefixes of all who wait (package search), so a crowd costs one pass.
 //
 // A consumer changes between the two with each request, so a slow one holds nothing back.
+//
+// A search may pass a shard's part of a transaction that has none of the consumer's keys, and
+// leave the other parts for a later reply. So a position splits no transaction as its own prefixes
+// see it.
 //
 // # Decisions
 //

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/respmap"
 	"github.com/kevydb/kevy/internal/base/slot"
+	"github.com/kevydb/kevy/internal/feed/search"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
@@ -23,8 +24,9 @@ type Feed struct {
 
 	sums     lastSums
 	lanes    lanes
-	tailer   atomic.Pointer[tailer] // nil until a consumer has come to the tail
-	starting sync.Mutex             // held while the tailer is replaced
+	index    atomic.Pointer[search.Index] // nil while nobody reads the log's files
+	tailer   atomic.Pointer[tailer]       // nil until a consumer has come to the tail
+	starting sync.Mutex                   // held while the tailer is replaced
 
 	consumers atomic.Int64
 	blocked   atomic.Int64

@@ -130,6 +130,11 @@ func (r *follower) reply(ctx context.Context, w *resp.Writer) error {
 // cost implements command.
 func (r *follower) cost(v *recent) (int64, bool) { return v.behind(&r.at, r.validIn == v.dir, r.sieve) }
 
+// fits implements command.
+func (r *follower) fits(dir *log.Dir, n int, sum uint32) bool {
+	return r.at.shards[n].next.fits(dir, sum)
+}
+
 // replyFrom implements command.
 func (r *follower) replyFrom(v *recent, w *resp.Writer) (done bool, err error) {
 	r.dir, r.validIn = v.dir, v.dir
@@ -233,18 +238,16 @@ func (r *follower) await(ctx context.Context, sink EventSink) error {
 
 // once passes the visible events to the sink, and reports whether there were any.
 func (r *follower) once(ctx context.Context, sink EventSink) (found bool, err error) {
-	if v := r.f.newest(r.dir, r.unflushed(r.dir)); v != nil {
-		if _, ok := r.cost(v); ok {
-			m := merge{follower: r, sink: sink, recent: v}
-			return m.advance()
-		}
+	if v := r.f.newest(r.dir, r.unflushed(r.dir)); v != nil && r.prefersMemory(r, v) {
+		m := merge{follower: r, sink: sink, recent: v}
+		return m.advance()
 	}
 
 	for i := range r.unflushed(r.dir).Each() {
 		r.f.flush(i)
 	}
 	m := merge{follower: r, sink: sink, slot: r.slotFor(ctx)}
-	defer m.slot.release()
+	defer func() { m.slot.end(m.events) }()
 	if err := m.slot.take(); err != nil {
 		return false, err
 	}

@@ -2,18 +2,28 @@ package feed
 
 import (
 	"context"
+	"errors"
 	"runtime"
 	"sync/atomic"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/background"
+	"github.com/kevydb/kevy/internal/feed/search"
 	"github.com/kevydb/kevy/log"
 )
 
 const (
 	// nearFrames is how far a consumer may be behind and still count as one that keeps up.
 	nearFrames = 4 * maxCount
-	// timeSlice is how long a request reads before the next one in its lane does.
-	timeSlice = 5 * time.Millisecond
+	// fewFrames is how many frames are not worth waiting for others who need them searched too.
+	fewFrames = 512
+	// timeSlice is how long a request reads before the next one in its lane does. Most requests end
+	// within it, in the order of their arrival.
+	timeSlice = 20 * time.Millisecond
+	// longestRest keeps a request that has waited for the disk from closing its lane for as long.
+	longestRest = 5 * time.Millisecond
+	// writerPause is after how long without a write a lane stops making room for writers.
+	writerPause = time.Second
 	// leastRest is the shortest pause of a lane. Timers are too coarse for shorter ones.
 	leastRest = 2 * time.Millisecond
 	// clockEvery is how many groups a request reads between two looks at the clock.
@@ -38,45 +48,70 @@ type lane struct {
 	slots  chan struct{}
 	queued atomic.Int64
 
-	// While requests queue in a throttled lane, its slots rest for as long as they have read. Sending
-	// a reply costs about as much as reading it, and the event loops do that between the writers.
+	// Sending a long reply costs about as much as reading it, and the event loops do that between the
+	// writers. So while requests queue in a throttled lane and somebody writes, a slot rests after
+	// such a reply for as long as it has read. A search costs the loops nothing, and needs no rest.
 	throttled bool
 	unrested  atomic.Int64 // nanoseconds of reading
+	logBytes  atomic.Int64
+	written   atomic.Int64 // when logBytes has last changed, in unix nanoseconds
 }
 
-// leave frees a slot that a request has used for some time.
-func (l *lane) leave(used time.Duration) {
-	if l.throttled && l.queued.Load() > 0 && l.unrested.Add(int64(min(used, timeSlice))) >= int64(leastRest) {
+// leave frees a slot after a long reply. logBytes tells whether somebody writes.
+func (l *lane) leave(used time.Duration, logBytes int64) {
+	now := time.Now().UnixNano()
+	if l.logBytes.Swap(logBytes) != logBytes {
+		l.written.Store(now)
+	}
+	crowded := l.throttled && l.queued.Load() > 0 && now-l.written.Load() < int64(writerPause)
+	if crowded && l.unrested.Add(int64(min(used, longestRest))) >= int64(leastRest) {
 		time.AfterFunc(time.Duration(l.unrested.Swap(0)), func() { <-l.slots })
 		return
 	}
 	<-l.slots
 }
 
-// laneSlot is a request's place in a lane. The zero value is for a request that needs none.
+// laneSlot is a request's turn at the log's files.
 type laneSlot struct {
-	ctx    context.Context
-	lane   *lane
-	held   bool
-	since  time.Time
-	groups int
+	ctx   context.Context
+	dir   *log.Dir
+	query *search.Query
+	lane  *lane // nil for a transaction: it holds locks that writers wait for
+
+	held     bool
+	mayYield bool // the request is between two transactions
+	since    time.Time
+	groups   int
 }
 
-// slotFor returns the slot in which the request reads c.dir. A transaction takes none: it holds
-// locks that writers wait for.
-func (c *consumer) slotFor(ctx context.Context) laneSlot {
+// slotFor returns the slot in which the request reads c.dir. The caller must end it.
+func (c *consumer) slotFor(ctx context.Context) *laneSlot {
+	s, behind := &laneSlot{ctx: ctx, dir: c.dir, query: c.f.indexOf(c.dir).Query(c.wanted())}, c.behind()
+	c.searched = c.hasPrefixes() && behind > fewFrames
+	s.query.Join(ctx, c.searched && c.by.MayBlock)
 	if !c.by.MayBlock {
-		return laneSlot{}
+		return s
 	}
-	far := c.behind() > nearFrames
+
+	far := behind > nearFrames
 	if client := c.by.Client; client != nil {
 		far = far || client.catchingUp.Load()
 		client.catchingUp.Store(far)
 	}
-	if far {
-		return laneSlot{ctx: ctx, lane: c.f.lanes.far}
+	if s.lane = c.f.lanes.near; far {
+		s.lane = c.f.lanes.far
 	}
-	return laneSlot{ctx: ctx, lane: c.f.lanes.near}
+	return s
+}
+
+// end ends a read that has found so many events.
+func (s *laneSlot) end(events int) {
+	s.query.Leave()
+	if s.held && events >= defaultCount/2 {
+		s.held = false
+		s.lane.leave(time.Since(s.since), logBytes(s.dir))
+	}
+	s.release()
 }
 
 // noteCaughtUp lets a client leave the throttled lane if its next request can reach the tail.
@@ -113,7 +148,7 @@ func framesAfter(l *log.Log, at log.Cursor) uint64 {
 
 // take waits for the request's turn.
 func (s *laneSlot) take() error {
-	if s.lane == nil {
+	if s == nil || s.lane == nil {
 		return nil
 	}
 	select {
@@ -145,17 +180,37 @@ func (s *laneSlot) queue() error {
 }
 
 func (s *laneSlot) release() {
-	if s.held {
+	if s != nil && s.held {
 		s.held = false
-		s.lane.leave(time.Since(s.since))
+		<-s.lane.slots
 	}
 }
 
 // used counts a group, and reports whether the time slice is over. The request then closes its
 // readers and yields. Otherwise the search for a rare prefix in a month of log would hold the lane.
 func (s *laneSlot) used() bool {
+	if s == nil {
+		return false
+	}
 	s.groups++
 	return s.held && s.groups%clockEvery == 0 && time.Since(s.since) >= timeSlice
+}
+
+var errSliceOver = errors.New("feed: the time slice is over")
+
+// check is search.Reader.Pause. A search that its client has left ends here, and the client's next
+// request continues it.
+func (s *laneSlot) check() error {
+	switch {
+	case !s.held || time.Since(s.since) < timeSlice:
+		return nil
+	case s.ctx.Err() != nil && ended(s.ctx) != nil:
+		return ErrStoreClosed
+	case s.mayYield && s.lane.queued.Load() > 0:
+		return errSliceOver
+	}
+	background.GiveWay()
+	return nil
 }
 
 // yield lets the requests that wait in the lane go first.

@@ -5,6 +5,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/feed/search"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -23,8 +24,8 @@ type merge struct {
 	*follower
 
 	sink   EventSink
-	recent *recent  // has the frames; nil: they are read from the logs
-	slot   laneSlot // for reading the logs
+	recent *recent   // has the frames; nil: they are read from the logs
+	slot   *laneSlot // for reading the logs; nil with recent
 
 	shards []source
 	marks  []mark // by shard: how far the frames are taken
@@ -39,9 +40,9 @@ type merge struct {
 // source is the log of one shard.
 type source struct {
 	log  *log.Log
-	r    frameReader // nil while the merge yields
-	run  sievedRun   // what r reads, if the frames are in memory
-	head *log.Frame  // read and not taken yet; nil if there is none
+	r    frameReader
+	run  sievedRun  // what r reads, if the frames are in memory
+	head *log.Frame // read and not taken yet; nil if there is none
 }
 
 // mark is a shardPosition while it moves. Masking a checksum is too slow to do for each frame.
@@ -150,17 +151,20 @@ func (m *merge) openShards() error {
 
 // openAt returns a reader at a checkpoint, and the checksum of the frame before it. It fails if the
 // checkpoint is not in the log's history.
-func (m *merge) openAt(l *log.Log, at checkpoint) (r *log.Reader, sum uint32, err error) {
+func (m *merge) openAt(l *log.Log, at checkpoint) (r *search.Reader, sum uint32, err error) {
 	if l.VisibleTail().Less(at.Cursor) {
 		if l.Tail().Less(at.Cursor) {
 			return nil, 0, log.ErrAhead
 		}
 		return nil, 0, errNotYet
 	}
-	r, err = m.newReader(l, at.Cursor)
+	r, err = m.slot.query.NewReader(l.Shard(), at.Cursor, log.ReaderOptions{
+		Feed: true, History: true, Follow: true, Groups: true,
+	})
 	if err != nil {
 		return nil, 0, err
 	}
+	r.Pause = m.slot.check
 	sum, err = m.f.sums.before(l, at.Cursor)
 	if err == nil && !at.fits(m.dir, sum) {
 		err = log.ErrGone
@@ -172,37 +176,39 @@ func (m *merge) openAt(l *log.Log, at checkpoint) (r *log.Reader, sum uint32, er
 	return r, sum, nil
 }
 
-func (m *merge) newReader(l *log.Log, at log.Cursor) (*log.Reader, error) {
-	return l.NewReader(at, log.ReaderOptions{
-		Feed: true, History: true, Follow: true, Prefixes: m.req.Prefixes, Groups: true,
-	})
-}
-
+// close frees the buffers of the readers. They open again by themselves, at the heads.
 func (m *merge) close() {
 	for i := range m.shards {
 		s := &m.shards[i]
-		if r, ok := s.r.(*log.Reader); ok {
+		if r, ok := s.r.(*search.Reader); ok && s.head != nil {
+			r.Unread(s.head)
+		} else if ok {
 			r.Close()
 		}
-		s.r, s.head = nil, nil
+		s.head = nil
 	}
 }
 
-// yield lets other requests read the logs, and holds no buffers meanwhile. REQUIRES: the merge is
-// between two transactions.
-func (m *merge) yield() error {
-	m.close()
-	if err := m.slot.yield(); err != nil {
-		return err
+// nextInTurns is nextGroup. When the request's time slice is over, it lets others read the logs,
+// and holds no buffers meanwhile.
+func (m *merge) nextInTurns(shard int) (parts log.ShardSet, err error) {
+	if m.slot == nil {
+		return m.nextGroup(shard)
 	}
-	for i := range m.shards {
-		r, err := m.newReader(m.shards[i].log, m.marks[i].next)
-		if err != nil {
-			return err
+	for over := m.slot.used(); ; over = true {
+		if over {
+			m.close()
+			if err := m.slot.yield(); err != nil {
+				return 0, err
+			}
 		}
-		m.shards[i].r = r
+		m.slot.mayYield = true
+		parts, err = m.nextGroup(shard)
+		m.slot.mayYield = false
+		if !errors.Is(err, errSliceOver) {
+			return parts, err
+		}
 	}
-	return nil
 }
 
 // keepPosition moves the request past the events that the sink has got.
@@ -257,12 +263,7 @@ func (m *merge) take(shard int) {
 func (m *merge) drain(shard int) error {
 	e := &m.single
 	for !m.full() {
-		if m.slot.used() {
-			if err := m.yield(); err != nil {
-				return err
-			}
-		}
-		parts, err := m.nextGroup(shard)
+		parts, err := m.nextInTurns(shard)
 		if err != nil || parts == 0 {
 			return err
 		}

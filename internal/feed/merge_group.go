@@ -234,6 +234,9 @@ func (m *merge) holdEachKey(shard int, f *log.Frame) error {
 	}
 
 	k, olds := &m.marks[shard], f.Old
+	if k.next != f.Cursor { // keys counts in the frame at next, which other prefixes may have skipped
+		*k = mark{next: f.Cursor, end: k.end}
+	}
 	for i := 0; i < k.keys && len(olds) > 0; i++ {
 		_, olds = oldvalue.Cut(olds)
 	}

@@ -92,6 +92,9 @@ func (r *shardRead) cost(v *recent) (int64, bool) {
 	return rest.bytes(), ok && (r.validIn == v.dir || r.req.fits(rest.sum))
 }
 
+// fits implements command.
+func (r *shardRead) fits(_ *log.Dir, _ int, sum uint32) bool { return r.req.fits(sum) }
+
 // replyFrom implements command.
 func (r *shardRead) replyFrom(v *recent, w *resp.Writer) (done bool, err error) {
 	b := newBatch(w, r.req)
@@ -132,10 +135,8 @@ func (r *shardRead) await(ctx context.Context, sink Sink) error {
 
 // once passes the visible frames to the sink. done is false if the request has to wait for more.
 func (r *shardRead) once(ctx context.Context, sink Sink) (done bool, err error) {
-	if v := r.f.newest(r.dir, r.unflushed(r.dir)); v != nil {
-		if _, ok := r.cost(v); ok {
-			return r.fromMemory(v, sink)
-		}
+	if v := r.f.newest(r.dir, r.unflushed(r.dir)); v != nil && r.prefersMemory(r, v) {
+		return r.fromMemory(v, sink)
 	}
 	return r.fromLog(ctx, sink)
 }
@@ -144,7 +145,7 @@ func (r *shardRead) once(ctx context.Context, sink Sink) (done bool, err error) 
 func (r *shardRead) fromMemory(v *recent, sink Sink) (done bool, err error) {
 	r.dir, r.validIn = v.dir, v.dir
 	rest := v.shards[r.firstShard].from(r.cursor().Offset)
-	if done, err = r.outcome(sink, r.fill(&rest, sink, &laneSlot{})); done {
+	if done, err = r.outcome(sink, r.fill(&rest, sink, nil)); done {
 		r.answered(sink, rest.sum)
 	}
 	return done, err
@@ -156,18 +157,16 @@ func (r *shardRead) fromLog(ctx context.Context, sink Sink) (done bool, err erro
 		r.f.flush(r.firstShard)
 	}
 	l, slot := r.dir.Log(r.firstShard), r.slotFor(ctx)
-	defer slot.release()
-	for err = slot.take(); err == nil; err = slot.yield() {
-		if err = r.readSlice(l, sink, &slot); !errors.Is(err, errSliceOver) {
-			break
-		}
+	defer func() { slot.end(sink.Frames()) }()
+	if err = slot.take(); err == nil {
+		err = r.readInSlices(l, sink, slot)
 	}
 	if done, err = r.outcome(sink, err); !done {
 		return false, err
 	}
 
 	var sum uint32
-	if r.req.Sum != nil {
+	if r.req.Sum != nil || r.searched { // skipByIndex needs it for the next poll
 		if sum, err = r.f.sums.before(l, r.cursor()); err != nil {
 			return false, err
 		}
@@ -176,12 +175,12 @@ func (r *shardRead) fromLog(ctx context.Context, sink Sink) (done bool, err erro
 	return true, nil
 }
 
-// readSlice is fill with a reader of the log.
-func (r *shardRead) readSlice(l *log.Log, sink Sink, slot *laneSlot) error {
+// readInSlices is fill with a reader of the log.
+func (r *shardRead) readInSlices(l *log.Log, sink Sink, slot *laneSlot) error {
 	// The window limits where a request begins. A burst that moves it later does not end the request.
 	begun := r.validIn == r.dir
-	from, err := l.NewReader(r.cursor(), log.ReaderOptions{
-		Feed: !r.req.WholeLog, History: begun, Follow: r.req.Lineage, Prefixes: r.req.Prefixes, Groups: r.req.WithMeta,
+	from, err := slot.query.NewReader(r.firstShard, r.cursor(), log.ReaderOptions{
+		Feed: !r.req.WholeLog, History: begun, Follow: r.req.Lineage, Groups: r.req.WithMeta,
 	})
 	if err != nil {
 		return err
@@ -193,10 +192,18 @@ func (r *shardRead) readSlice(l *log.Log, sink Sink, slot *laneSlot) error {
 		}
 		r.validIn = r.dir
 	}
-	return r.fill(from, sink, slot)
-}
 
-var errSliceOver = errors.New("feed: the time slice is over")
+	from.Pause, slot.mayYield = slot.check, true
+	for {
+		if err := r.fill(from, sink, slot); !errors.Is(err, errSliceOver) {
+			return err
+		}
+		from.Close()
+		if err := slot.yield(); err != nil {
+			return err
+		}
+	}
+}
 
 // fill passes frames to the sink, and moves the request. It returns nil when the sink is full, and
 // io.EOF when the reader has no more frames. All frames of a reply are of one generation, so fill

@@ -20,6 +20,7 @@ type recent struct {
 	dir    *log.Dir
 	shards []run
 	text   atomic.Pointer[string] // of the position at the ends; nil until it is needed
+	noted  atomic.Bool            // lastSums has got the checksums at the ends
 }
 
 // run is a sequence of one shard's frames without a gap. Frames are added at its end and dropped
@@ -29,6 +30,7 @@ type run struct {
 	sum    uint32 // plain checksum of the frame before first; 0 if not known
 	frames []keptFrame
 	cost   int64      // of all frames that were ever added
+	freed  int64      // cost of the frames that the array of frames no longer refers to
 	end    checkpoint // after the last frame; valid only in a recent
 }
 
@@ -50,6 +52,12 @@ func (r *run) add(f *log.Frame, size int, limit int64) {
 	r.cost += int64(size) + frameCost
 	for r.bytes() > limit {
 		*r = r.from(r.first.Offset + 1)
+	}
+
+	// Copies share the array, so dropped frames can't be cleared in it. After many small frames it has
+	// room to keep thousands of large ones alive.
+	if dropped := r.cost - r.bytes(); dropped-r.freed > limit/2 {
+		r.frames, r.freed = append(make([]keptFrame, 0, 2*len(r.frames)), r.frames...), dropped
 	}
 }
 
@@ -80,7 +88,7 @@ func (r *run) from(offset uint64) run {
 	return rest
 }
 
-// frameReader is a log.Reader, or a copy of a run.
+// frameReader is a search.Reader, or a copy of a run.
 type frameReader interface {
 	Next() (*log.Frame, error)
 	Cursor() log.Cursor

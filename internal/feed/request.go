@@ -1,14 +1,13 @@
 package feed
 
 import (
-	"bytes"
 	"cmp"
 	"math"
-	"slices"
 	"strconv"
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/ascii"
+	"github.com/kevydb/kevy/internal/base/prefixset"
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -44,7 +43,7 @@ const (
 	errAhead       Error = "ERR feed cursor ahead of stream"
 	ErrDisabled    Error = "ERR feed disabled: start kevy with [feed] enabled = true (--feed-enabled) to serve it"
 	errInfoArity   Error = "ERR wrong number of arguments for 'feed.info' command"
-	ErrStoreClosed Error = "ERR the store is closing"
+	ErrStoreClosed Error = "TRYAGAIN the store is closing: ask again with the same position"
 )
 
 // Request is a parsed FEED.READ.
@@ -169,6 +168,8 @@ type Filter struct {
 	// knows nothing of clusters would take them for an unknown change. FEED.READ also shows them with
 	// Slots or NoMoves.
 	Markers bool
+
+	keys prefixset.Set // Prefixes, once a read has begun
 }
 
 // Count returns the Filter.Count for a program that asks for n: the default if n is not positive.
@@ -238,8 +239,14 @@ func (f *Filter) shows(db int) bool {
 // hasKey reports whether the consumer wants a key. With Only, it wants none but those of its
 // prefixes.
 func (f *Filter) hasKey(key []byte) bool {
-	return f.inSlots(key) && (len(f.Prefixes) == 0 && !f.Only ||
-		slices.ContainsFunc(f.Prefixes, func(p []byte) bool { return bytes.HasPrefix(key, p) }))
+	return f.inSlots(key) && f.hasPrefix(key) && (len(f.Prefixes) > 0 || !f.Only)
+}
+
+func (f *Filter) hasPrefix(key []byte) bool {
+	if f.keys == nil {
+		f.keys = ranges(f.Prefixes)
+	}
+	return f.keys.Has(key)
 }
 
 func (f *Filter) inSlots(key []byte) bool { return f.Slots == nil || f.Slots.HasKey(key) }
@@ -247,8 +254,8 @@ func (f *Filter) inSlots(key []byte) bool { return f.Slots == nil || f.Slots.Has
 // wants reports whether a frame about keys passes the filter. One with several keys passes whatever
 // its keys are.
 func (f *Filter) wants(frame *log.Frame) bool {
-	return (!f.NoMoves || frame.Cause != log.ByMove) && f.shows(int(frame.DB)) && frame.Wanted(f.Prefixes) &&
-		(!frame.Single || f.inSlots(frame.Key)) && frame.Op != effect.CopyMark
+	return (!f.NoMoves || frame.Cause != log.ByMove) && f.shows(int(frame.DB)) &&
+		(!frame.Single || (f.hasPrefix(frame.Key) && f.inSlots(frame.Key))) && frame.Op != effect.CopyMark
 }
 
 // swapped returns how many of the two databases of a SWAPDB the consumer sees. A frame that can't

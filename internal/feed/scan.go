@@ -167,12 +167,17 @@ func (r *ScanRequest) nextShown(db int) int {
 
 // ranges returns the prefixes in key order, without those that another one covers. If there are
 // none, it returns one empty prefix.
-func ranges(prefixes [][]byte) [][]byte {
-	if len(prefixes) == 0 {
-		return [][]byte{nil}
+func ranges(prefixes [][]byte) prefixset.Set {
+	switch len(prefixes) {
+	case 0:
+		return everyKey
+	case 1:
+		return prefixes
 	}
 	return prefixset.Of(slices.Clone(prefixes))
 }
+
+var everyKey = prefixset.Set{nil}
 
 // maxSkipped is how many keys of other slots one FEED.SCAN looks at. That takes a few milliseconds,
 // which matters in a transaction, where the scan holds the locks.

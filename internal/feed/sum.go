@@ -68,7 +68,7 @@ type lastSums struct {
 // sumSlot is a place in lastSums. Each shard has several, for consumers at different cursors.
 type sumSlot struct{ shard, n int }
 
-const sumSlots = 61
+const sumSlots = 251
 
 func slotOf(l *log.Log, c log.Cursor) sumSlot { return sumSlot{l.Shard(), int(c.Offset % sumSlots)} }
 
@@ -95,17 +95,9 @@ func (s *lastSums) check(l *log.Log, req *Request) error {
 // before returns the checksum of the frame before c, or 0 if there is no such frame or its checksum
 // is no longer known.
 func (s *lastSums) before(l *log.Log, c log.Cursor) (uint32, error) {
-	if c.Offset == 0 {
-		return 0, nil
+	if sum, known := s.recall(l, c); known {
+		return sum, nil
 	}
-
-	s.mu.Lock()
-	known := s.last[slotOf(l, c)]
-	s.mu.Unlock()
-	if known.log == l && known.at == c {
-		return known.sum, nil
-	}
-
 	sum, err := l.SumBefore(c)
 	if errors.Is(err, log.ErrGone) || errors.Is(err, log.ErrAhead) { // removed, or not written yet
 		return 0, nil
@@ -115,6 +107,17 @@ func (s *lastSums) before(l *log.Log, c log.Cursor) (uint32, error) {
 	}
 	s.note(l, c, sum)
 	return sum, nil
+}
+
+// recall is before, without reading the log.
+func (s *lastSums) recall(l *log.Log, c log.Cursor) (sum uint32, known bool) {
+	if c.Offset == 0 {
+		return 0, true
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	last := s.last[slotOf(l, c)]
+	return last.sum, last.log == l && last.at == c
 }
 
 // note remembers the checksum of the frame before c.

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kevydb/kevy/internal/feed/search"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -17,6 +18,8 @@ const (
 	// recentAge is how long frames stay in memory at most. So an idle server gives the memory back,
 	// and an erased value goes.
 	recentAge = 10 * time.Second
+	// pollPeriods is for how many periods of recentAge a consumer that has polled is expected back.
+	pollPeriods = 7
 )
 
 // errNewGeneration ends a tailer at the end of a generation.
@@ -25,8 +28,8 @@ var errNewGeneration = errors.New("feed: a new generation begins")
 // tailer reads new frames once for all consumers. It keeps the newest ones in memory, and wakes the
 // requests that they concern.
 //
-// It works in passes, each up to the visible tails. While requests sleep, a write starts a pass.
-// Otherwise writes know nothing of the tailer, and the next request makes the pass.
+// It works in passes, each up to the visible tails. While consumers sleep or poll, a write starts a
+// pass. Otherwise writes know nothing of the tailer, and the next request makes the pass.
 //
 // A tailer serves one generation of one directory. A FLUSHALL, a promotion, a rewind, a full copy
 // and any error end it. Its sleepers then read the log by themselves, and one starts the next
@@ -39,6 +42,7 @@ type tailer struct {
 
 	recent  atomic.Pointer[recent] // stored under mu
 	ended   atomic.Bool            // stored under mu
+	polled  atomic.Int64           // for how many more periods of recentAge it follows for consumers that poll
 	asleep  atomic.Int64           // number of sleepers; stored under mu
 	read    atomic.Int64           // the sum of Log.Bytes up to which the passes have come
 	pending atomic.Int64           // advances of the logs without a pass; who makes it 1 runs the passes
@@ -75,7 +79,7 @@ func (f *Feed) tailerOf(dir *log.Dir) *tailer {
 
 	// Without sleepers, nobody needs the frames that a tailer has missed.
 	if t := f.tailer.Load(); t != nil {
-		if t.dir == dir && !t.ended.Load() && (t.asleep.Load() > 0 || t.near()) {
+		if t.dir == dir && !t.ended.Load() && (t.follows() || t.near()) {
 			return t
 		}
 		t.end()
@@ -83,8 +87,8 @@ func (f *Feed) tailerOf(dir *log.Dir) *tailer {
 
 	n := dir.Shards()
 	t := &tailer{f: f, dir: dir, shards: make([]tailedShard, n), runs: make([]run, n)}
-	t.sleepers.readers = make([]prefixIndex, n)
-	t.read.Store(t.logBytes())
+	t.sleepers.readers = make([]search.Table[consumers], n)
+	t.read.Store(logBytes(t.dir))
 	for i := range n {
 		s, r := &t.shards[i], &t.runs[i]
 		s.log = dir.Log(i)
@@ -114,15 +118,27 @@ func (f *Feed) newest(dir *log.Dir, flush log.ShardSet) *recent {
 	return t.pass()
 }
 
-func (t *tailer) logBytes() (n int64) {
-	for i := range t.shards {
-		n += t.dir.Log(i).Bytes()
+func logBytes(dir *log.Dir) (n int64) {
+	for i := range dir.Shards() {
+		n += dir.Log(i).Bytes()
 	}
 	return n
 }
 
+// follows reports whether writes start passes.
+func (t *tailer) follows() bool {
+	return t.asleep.Load() > 0 || (t.polled.Load() > 0 && !t.ended.Load())
+}
+
+// expectPoll keeps the index up to date for a while, so that the next poll has nothing to search.
+func (t *tailer) expectPoll() {
+	if t.polled.Swap(pollPeriods) <= 0 {
+		t.advanced()
+	}
+}
+
 // near reports whether the next pass is a short one.
-func (t *tailer) near() bool { return t.logBytes()-t.read.Load() <= shortPass }
+func (t *tailer) near() bool { return logBytes(t.dir)-t.read.Load() <= shortPass }
 
 // advanced starts a pass, or asks for another one. The caller may hold locks of a log.
 func (t *tailer) advanced() {
@@ -135,7 +151,7 @@ func (t *tailer) advanced() {
 // pass itself. That takes an event loop less time than to wake a thread for it.
 func (f *Feed) Flushing(flush func()) {
 	t := f.tailer.Load()
-	if t == nil || t.asleep.Load() == 0 || !t.pending.CompareAndSwap(0, 1) {
+	if t == nil || !t.follows() || !t.pending.CompareAndSwap(0, 1) {
 		flush()
 		return
 	}
@@ -155,7 +171,7 @@ func (f *Feed) Flushing(flush func()) {
 // follow makes passes until no log has advanced during the last one.
 func (t *tailer) follow() {
 	for n := t.pending.Load(); n > 0; n = t.pending.Add(-n) {
-		if t.asleep.Load() > 0 {
+		if t.follows() {
 			t.pass()
 		}
 	}
@@ -209,7 +225,7 @@ func (t *tailer) readShards() error {
 			return err
 		}
 	}
-	t.read.Store(min(t.read.Load(), t.logBytes())) // at the start it has counted frames that were not visible
+	t.read.Store(min(t.read.Load(), logBytes(t.dir))) // at the start it has counted frames that were not visible
 	return t.dir.Err()
 }
 
@@ -229,6 +245,12 @@ func (t *tailer) readShard(shard int) error {
 		}
 	}
 
+	var recorder *search.Recorder
+	if x := t.f.index.Load(); x != nil && x.Dir() == t.dir && t.polled.Load() > 0 {
+		recorder = new(x.Recorder(shard))
+		defer recorder.Commit()
+	}
+
 	r, bytes := s.reader, 0
 	for range s.end.Offset - at.Offset {
 		f, err := r.Next()
@@ -246,6 +268,9 @@ func (t *tailer) readShard(shard int) error {
 		}
 		bytes += len(r.Raw())
 		t.add(shard, r, f)
+		if recorder != nil {
+			recorder.Add(f)
+		}
 	}
 	t.read.Add(int64(bytes))
 	if bytes > largestRecent { // the reader may have a buffer for a huge frame
@@ -312,7 +337,9 @@ func (t *tailer) dropFrames() {
 	defer t.passing.Unlock()
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.aging = false
+	if t.aging = t.polled.Add(-1) > 0 && !t.ended.Load(); t.aging {
+		time.AfterFunc(recentAge, t.dropFrames)
+	}
 	for i := range t.shards {
 		t.shards[i].closeReader()
 	}
@@ -327,9 +354,9 @@ func (t *tailer) dropFrames() {
 	t.recent.Store(v)
 }
 
-// watch asks the logs to report their next frames, if somebody sleeps. REQUIRES: mu held.
+// watch asks the logs to report their next frames, if the tailer follows. REQUIRES: mu held.
 func (t *tailer) watch() {
-	if t.asleep.Load() == 0 {
+	if !t.follows() {
 		return
 	}
 	for i := range t.shards {
@@ -365,7 +392,7 @@ func (t *tailer) admit(c *consumer) bool {
 		c.sleepsIn.Store(nil)
 		return false
 	}
-	t.sleepers.indexOf(c).add(c)
+	t.sleepers.add(c)
 	t.asleep.Add(1)
 	t.f.blocked.Add(1)
 	c.by.Client.note(c, true)
@@ -376,7 +403,7 @@ func (t *tailer) admit(c *consumer) bool {
 // remove takes a sleeper out, and moves it past the frames that did not concern it. The caller must
 // call its wake. REQUIRES: mu held.
 func (t *tailer) remove(c *consumer) {
-	t.sleepers.indexOf(c).remove(c)
+	t.sleepers.remove(c)
 	t.asleep.Add(-1)
 	t.f.blocked.Add(-1)
 	c.sleepsIn.Store(nil)

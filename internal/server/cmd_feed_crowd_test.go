@@ -1,11 +1,13 @@
 package server
 
 import (
+	"bytes"
 	"context"
 	"flag"
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -26,9 +28,9 @@ var (
 	crowdSeeds = flag.Uint64("crowd.seeds", 1, "number of seeds of TestCrowd")
 )
 
-// TestCrowd has 200 consumers with random options, users and pauses on a primary and its replica.
-// After each burst of writes, each must come to the events that a late reader gets from the log's
-// files. No further write helps it, so one that sleeps through an event fails the test.
+// TestCrowd has 200 consumers with random options, users, pauses and timeouts on a primary and its
+// replica. After each burst of writes, each must come to the events that a late reader gets from
+// the log's files. No further write helps it, so one that sleeps through an event fails the test.
 func TestCrowd(t *testing.T) {
 	tier.Long(t)
 	for seed := *crowdSeed; seed < *crowdSeed+*crowdSeeds; seed++ {
@@ -43,7 +45,7 @@ func TestCrowd(t *testing.T) {
 				running.Go(func() { c.consume(ctx, m) })
 			}
 
-			upsets := []func(){func() { c.restart(0) }, func() { c.restart(1) }, c.failOver}
+			upsets := []func(){func() { c.restart(0) }, func() { c.restart(1) }, c.failOver, c.outage}
 			for _, i := range c.rng.Perm(len(upsets)) {
 				c.burst()
 				c.compare()
@@ -64,6 +66,7 @@ type crowd struct {
 	nodes   [2]atomic.Pointer[testServer] // nil during a restart
 	primary int
 	members []*crowdMember
+	away    atomic.Bool // no consumer connects
 }
 
 var crowdPrefixes = []string{"a", "ab", "abc", "b", "b1", "b2", "c", "rare"}
@@ -86,7 +89,7 @@ func newCrowd(t *testing.T, seed uint64) *crowd {
 
 // start starts a node, and lets the replica follow the primary.
 func (c *crowd) start(node int, fs vfs.FS) {
-	s := start(c.t, testOptions{fs: fs, set: c.set, databases: 3, history: true})
+	s := start(c.t, testOptions{fs: fs, set: c.set, databases: 4, history: true})
 	s.client().want(crowdUser, "+OK")
 	s.client().want("CONFIG SET replica-announce-port "+strings.Split(s.addr, ":")[1], "+OK")
 	nodes := [2]*testServer{c.nodes[0].Load(), c.nodes[1].Load()}
@@ -111,6 +114,26 @@ func (c *crowd) failOver() {
 	wait.For(c.t, "the new link", func() bool { return old.field("replication", "master_link_status") == "up" })
 	c.primary = 1 - c.primary
 }
+
+// outage keeps all consumers away while many writes come, of which few concern them.
+func (c *crowd) outage() {
+	c.away.Store(true)
+	defer c.away.Store(false)
+	for i := range c.nodes {
+		c.nodes[i].Load().client().do("CLIENT KILL TYPE normal")
+	}
+	w := c.nodes[c.primary].Load().client()
+	w.want("SELECT 3", "+OK")
+	for range 2 {
+		if _, err := w.Pipeline(slices.Repeat([][][]byte{wire.Bytes("SET", crowdFiller, "v")}, 9000)); err != nil {
+			c.t.Fatal(err)
+		}
+		c.burst()
+	}
+}
+
+// crowdFiller is the key of the writes that make a consumer fall behind. Its events are counted.
+const crowdFiller = "filler"
 
 // burst runs three writers during a snapshot, while a user loses and regains its permissions.
 func (c *crowd) burst() {
@@ -163,6 +186,7 @@ type crowdMember struct {
 	by      feed.Caller
 	options string // that choose what it gets
 	pace    string // COUNT and BLOCK
+	timeout time.Duration
 
 	mu        sync.Mutex
 	got, late crowdView
@@ -171,7 +195,7 @@ type crowdMember struct {
 // crowdView is what a reader has got.
 type crowdView struct {
 	command, position string
-	resets            int
+	resets, fillers   int
 	events            map[string]string // by number of earlier resets and key; all frames count as of one key
 }
 
@@ -194,6 +218,12 @@ func (c *crowd) newMember() *crowdMember {
 		m.got.command, m.got.position = "FEED.FOLLOW", feed.PositionAt(tails)
 		m.options += oneOf(rng, "", " ALLDBS") + oneOf(rng, "", " KEYSONLY", " WITHOLD")
 	}
+	if !strings.Contains(m.options, "PREFIX") && strings.Contains(m.options, "ALLDBS") {
+		m.pace += " COUNT 1000" // it gets all fillers
+	}
+
+	// Most never time out, because a new request would hide a lost wake-up.
+	m.timeout = oneOf(rng, time.Hour, time.Hour, 500*time.Millisecond)
 	m.late = m.got
 	m.got.events, m.late.events = map[string]string{}, map[string]string{}
 	return m
@@ -209,6 +239,10 @@ func (v *crowdView) add(r *wire.Reply) int {
 	v.position = r.Elems[0].Text() + " " + r.Elems[1].Text()
 	for i := range events {
 		e := &events[i]
+		if bytes.Contains(e.Raw, []byte(crowdFiller)) {
+			v.fillers++
+			continue
+		}
 		if _, reset := e.Field("reason"); reset {
 			v.resets++
 		}
@@ -225,7 +259,7 @@ func (v *crowdView) add(r *wire.Reply) int {
 func (c *crowd) consume(ctx context.Context, m *crowdMember) {
 	for ; ctx.Err() == nil; time.Sleep(30 * time.Millisecond) {
 		node := c.nodes[m.rng.IntN(2)].Load()
-		if node == nil {
+		if node == nil || c.away.Load() {
 			continue
 		}
 		if conn, err := wire.Dial(node.addr); err == nil {
@@ -239,7 +273,7 @@ func (c *crowd) consume(ctx context.Context, m *crowdMember) {
 
 // read reads until the first error. Such an error is NOPERM, or that of a replica which is behind.
 func (m *crowdMember) read(conn *wire.Conn) {
-	conn.Timeout = time.Hour // a new request would hide a lost wake-up
+	conn.Timeout = m.timeout
 	_, err := conn.Must("SELECT", fmt.Sprint(m.by.DB))
 	if err == nil && m.by.Only {
 		_, err = conn.Must("AUTH", "limited", "any")
@@ -259,10 +293,10 @@ func (m *crowdMember) read(conn *wire.Conn) {
 }
 
 func (c *crowd) compare() {
-	// Nobody waits at this feed, so it keeps no frames in memory.
-	files := c.nodes[c.primary].Load().newFeed(true)
 	events := 0
 	for _, m := range c.members {
+		// A new feed has no frames in memory, and no index that others have filled.
+		files := c.nodes[c.primary].Load().newFeed(true)
 		read := files.Read
 		if m.late.command == "FEED.FOLLOW" {
 			read = files.Follow
@@ -288,6 +322,9 @@ func (c *crowd) compare() {
 func (m *crowdMember) difference() string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if m.got.fillers != m.late.fillers {
+		return fmt.Sprintf("%d fillers of %d", m.got.fillers, m.late.fillers)
+	}
 	names := maps.Clone(m.got.events)
 	maps.Copy(names, m.late.events)
 	for name := range names {

@@ -66,6 +66,11 @@ func (s *session) readFeed(begin func(*feed.Feed, [][]byte, feed.Caller) feed.Ca
 		return
 	}
 
+	if s.srv.ctx.Err() != nil {
+		s.w.Error(feed.ErrStoreClosed.Error())
+		return
+	}
+
 	r := s.nextFeedRead(args)
 	by.AfterWait, by.Client = r.onWaited, &s.consumer
 	r.call = begin(s.srv.feed, r.args, by)
@@ -156,7 +161,7 @@ func (r *feedRead) interrupt(cause error) {
 // failure returns the error reply of an interrupted sleep, unless that ends as by its timeout.
 func (r *feedRead) failure() error {
 	switch cause := r.cause.Load(); {
-	case cause == nil, errors.Is(*cause, errUnblockTimeout):
+	case cause == nil, errors.Is(*cause, errUnblockTimeout), errors.Is(*cause, errStopping):
 		return nil
 	case errors.Is(*cause, errUnblockError):
 		return errUnblockError
@@ -201,4 +206,18 @@ func (r *feedRead) afterWait(by *feed.Caller, took time.Duration) error {
 	}
 	by.Only, by.Usable = !user.ReadsAll(r.cmd, r.args), usableDBsOf(user, by.DB)
 	return nil
+}
+
+// farewellLimit is how long a stop waits for the replies of the consumers that it has woken.
+const farewellLimit = 500 * time.Millisecond
+
+// awaitConsumers returns when the reads of the feed have ended. Closing a connection first would
+// cost its consumer the position, and so a search of all that it has slept through.
+func (srv *Server) awaitConsumers() {
+	for end := time.Now().Add(farewellLimit); time.Now().Before(end); {
+		if reading, _, _, _ := srv.feed.Counters(); reading == 0 {
+			return
+		}
+		time.Sleep(5 * time.Millisecond)
+	}
 }

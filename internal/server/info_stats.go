@@ -120,11 +120,13 @@ func (r *report) latencyStats() {
 // and for each consumer.
 func (r *report) feed() {
 	reading, blocked, frames, resyncs := r.srv.feed.Counters()
+	searches := r.srv.feed.Searches()
 	r.fields(
 		"feed_enabled", bit(r.cfg.FeedEnabled), "feed_shards", len(r.stats.Shards),
 		"feed_buffer_size", r.cfg.FeedBufferSize, "feed_retention", r.cfg.FeedRetention,
 		"feed_reading", reading, "feed_blocked", blocked, "feed_frames_served", frames,
 		"feed_resyncs", resyncs, "appendfsync", r.stats.Policy.String(), "feed_old_values", r.srv.eng.OldValuesState(),
+		"feed_frames_searched", searches.Decoded, "feed_index_bytes", searches.Bytes,
 	)
 
 	for i := range r.stats.Shards {

@@ -20,7 +20,7 @@ import (
 // parkWait passes on.
 var (
 	errGone           = errors.New("server: the client has gone")
-	errStopping       = errors.New("server: shutting down")
+	errStopping       = feed.ErrStopping
 	errUnblockTimeout = feed.ErrTimeUp
 	errUnblockError   = errors.New("UNBLOCKED client unblocked via CLIENT UNBLOCK")
 )
@@ -147,6 +147,7 @@ func (s *session) startJob(kind int, fn func(*job)) {
 		// If the connection has closed, nobody else releases the session.
 		if s.work.end() {
 			s.release()
+			s.srv.eng.Abandon(&j.ticket)
 			return
 		}
 		s.conn.Resume(func() { s.deliver(j, muted) })

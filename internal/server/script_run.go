@@ -148,6 +148,7 @@ func (s *session) finishScript(j *job, cmd *command.Command, args [][]byte, mute
 	s.srv.audit.Command(cmd, args, j.w.Buf, s)
 	s.countFailure(cmd, j.w.Buf)
 	if gone {
+		s.srv.eng.Abandon(&j.ticket)
 		s.release()
 		return
 	}

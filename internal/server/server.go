@@ -282,6 +282,7 @@ func (srv *Server) Shutdown(ctx context.Context) error {
 	srv.role.Stop()
 	srv.scripts.rt.Stop()
 	srv.cancel(errStopping)
+	srv.awaitConsumers()
 
 	err := errors.Join(srv.rs.Shutdown(ctx), srv.metrics.Shutdown(ctx), srv.console.Shutdown(ctx))
 
@@ -330,6 +331,7 @@ func (srv *Server) cron() {
 		case now := <-cadence.After(cronPeriod):
 			net := srv.rs.Stats()
 			srv.stats.SampleRates(now, net.BytesIn, net.BytesOut)
+			srv.eng.ShowSafe()
 			srv.memory.Check()
 			srv.checkSnapshots()
 			srv.dumpIfDue()

@@ -2,6 +2,8 @@
 // writer. Redis does the same job with keyspace notifications, or with a stream.
 //
 // A run ends only when every consumer has all of its events, so work that a server puts off counts.
+//
+// kevy bench feed return is here too: how soon consumers that are behind catch up.
 package crowd
 
 import (

@@ -26,9 +26,10 @@ type trial struct {
 	*Options
 	*bench.Target
 
-	kevy bool
-	ctx  context.Context
-	fail context.CancelCauseFunc
+	server *bench.Server // nil unless the case may restart it
+	kevy   bool
+	ctx    context.Context
+	fail   context.CancelCauseFunc
 
 	consumers []bench.Client
 	running   sync.WaitGroup
