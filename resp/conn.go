@@ -105,6 +105,7 @@ type Conn struct {
 	hint    uint32 // size of recent outputs, used as the first size of the next buffer
 	bounds  *OutputBounds
 	soft    softState
+	drain   drainProgress
 	told    int   // the last size reported to the OutputObserver
 	active  int64 // unix nanoseconds of the last input
 	kill    atomic.Bool

@@ -252,7 +252,8 @@ func (s *Server) Serve() error {
 func (s *Server) ServeConn(nc net.Conn) { s.routines.adopt(nc, nil, nil) }
 
 // Shutdown stops the server. It accepts no more connections, lets running commands finish, sends
-// their replies and closes all connections. Connections that wait in Park are closed at once.
+// their replies and closes all connections. Connections that wait in Park are closed at once, and
+// those whose clients do not take their replies after half a second.
 //
 // If ctx ends first, Shutdown closes the remaining connections without waiting and returns
 // ctx.Err(). Further calls only wait for the first one.
@@ -281,6 +282,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 		}
 		close(ended)
 	}()
+	go s.dropSlowReaders(ended)
 
 	var err error
 	select {

@@ -158,12 +158,21 @@ func closeServer(srv *server.Server, eng *engine.Engine, shipping *archiving, g 
 	defer shipping.end()
 
 	g.stop()
-	if err := srv.Shutdown(ctx); err != nil {
-		return fmt.Errorf("commands still ran after shutdown-timeout (%s): nothing is lost, but the "+
-			"next start begins a new generation: %w", limit, err)
+
+	// The archive may be all that the next server has. So commands get half of the time before their
+	// connections are closed, and the rest after the last upload.
+	half, cancelHalf := context.WithTimeout(ctx, limit/2)
+	defer cancelHalf()
+	err := srv.Shutdown(half)
+	shipping.finish(ctx)
+	if err != nil {
+		err = srv.Shutdown(ctx)
+	}
+	if err != nil {
+		return errors.Join(fmt.Errorf("commands still ran after shutdown-timeout (%s): the log has all acknowledged "+
+			"writes, but the next start begins a new generation: %w", limit, err), shipping.incomplete)
 	}
 
-	shipping.finish(ctx)
 	dumpErr := srv.WriteLastDump()
 	if err := closeStore(eng, g); err != nil {
 		return fmt.Errorf("closing the log: %w (what was acknowledged is safe as far as appendfsync %s promises)",

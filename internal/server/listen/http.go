@@ -8,15 +8,19 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"sync/atomic"
 	"time"
+
+	"github.com/kevydb/kevy/internal/base/retry"
 )
 
 // HTTP serves one handler on any number of addresses.
 type HTTP struct {
 	http.Server
-	name  string
-	log   *slog.Logger
-	conns httpConns
+	name    string
+	log     *slog.Logger
+	conns   httpConns
+	serving atomic.Int64 // handlers that run
 }
 
 const (
@@ -41,6 +45,8 @@ func NewHTTP(name string, h http.Handler, logger *slog.Logger) *HTTP {
 			s.receive(c, r)
 			defer s.conns.move(c, waiting)
 		}
+		s.serving.Add(1)
+		defer s.serving.Add(-1)
 		h.ServeHTTP(w, r)
 	})
 	return s
@@ -84,4 +90,20 @@ func (h *HTTP) ServeOn(l net.Listener) {
 	if err := h.Serve(l); !errors.Is(err, http.ErrServerClosed) && !errors.Is(err, net.ErrClosed) {
 		h.log.Error("the port of the "+h.name+" has stopped", "address", l.Addr().String(), "error", err)
 	}
+}
+
+// Stop is Shutdown that waits only for the handlers. A client that sends or reads slowly is cut
+// off.
+func (h *HTTP) Stop(ctx context.Context) error {
+	const patience = 500 * time.Millisecond
+	soon, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	if h.Shutdown(soon) == nil {
+		return nil
+	}
+	err := h.Close()
+	for err == nil && h.serving.Load() > 0 {
+		err = retry.Sleep(ctx, 10*time.Millisecond)
+	}
+	return err
 }
