@@ -17,7 +17,7 @@ const (
 	silenceTime  = time.Second                          // until a node counts as lost
 	strandedTime = 300 * time.Millisecond               // with neither lease nor etcd
 	turnTime     = 300 * time.Millisecond               // between the claims of two members
-	overdueTime  = time.Second                          // of a round, until new commands wait
+	overdueTime  = time.Second                          // of a round, until new writes wait
 	patienceTime = 5 * time.Second                      // with a stuck log, a lagging member, or no lease
 
 	probeTime = time.Second     // without a commit, until the primary takes an empty round

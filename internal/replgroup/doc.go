@@ -55,7 +55,8 @@
 //     say the same. A primary with neither lease nor etcd counts as unheard. The longest log goes
 //     first.
 //   - The primary drops a member only if enough working members remain. A node that is dropped
-//     again and again stays out longer each time.
+//     again and again stays out longer each time. One that is far slower than the others stays out
+//     while the group can do without it (slow.go).
 //   - A primary gives way if its disk is full, or if its members can't get its rounds, and another
 //     member could do better. It needs evidence beyond slowness, so load alone causes no failover.
 //     No primary gives way to a node that has just given way itself.

@@ -50,6 +50,7 @@ type report struct {
 	ClockMS      int64     `json:"clock_ms,omitzero"`
 	Room         Room      `json:"room,omitzero"`
 	Misses       []string  `json:"misses,omitzero"` // the ids of the nodes that do not answer it
+	Slow         []string  `json:"slow,omitzero"`   // of a primary: the ids of its slow replicas
 
 	Problems []health.Problem `json:"problems,omitzero"` // Progress.Problems
 
@@ -154,6 +155,7 @@ func (n *Node) report() *report {
 		Leads: n.lead != nil && n.fault == nil, Serving: n.serving(), Stranded: n.stranded(strandedTime),
 		Lost: n.lost(), Leaving: n.leaving, NoStore: n.lacksStore(),
 		Obstacle: n.obstacle(&progress), Unwell: progress.unwell(), GaveWay: n.gaveWay.recent, Stuck: n.stuck(),
+		Slow:         n.slowNodes(),
 		LinkFailures: progress.LinkFailures, ClockMS: progress.ClockMS, Room: progress.Room,
 		Remembered: n.opts.Identity.Term(), Replaced: n.opts.Replaced, Frames: progress.Frames, Whole: progress.Whole,
 		Unlinked: progress.Why, Fault: errorText(n.fault),

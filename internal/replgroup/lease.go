@@ -31,6 +31,7 @@ type leadership struct {
 	gaveUp  bool     // it names a successor, so this node has no lease
 
 	pulse    pulse
+	paces    paces
 	lastWell time.Duration // awake time at which its own disk last took writes
 	givesWay bool          // it asks the members to claim
 
@@ -51,7 +52,7 @@ func (n *Node) beginLeadership() {
 	n.lead = &leadership{
 		term: n.record.Term(), began: now, lastLeased: now, fenced: n.record.HandedOver,
 		echoes: map[Member]echo{}, joining: map[Member]uint64{}, linked: map[Member]time.Duration{},
-		barred: map[string]bar{},
+		barred: map[string]bar{}, paces: paces{of: map[Member]pace{}},
 	}
 }
 
@@ -157,13 +158,12 @@ func (n *Node) serving() bool {
 
 // wantedHold says which commands must wait.
 func (n *Node) wantedHold() Hold {
-	// Reads wait on a node without a role, and on a primary that can't vouch for its state or whose
-	// commits are stuck. If the group only takes no writes, reads go on.
+	// Reads wait on a node without a role, and on a primary that can't vouch for its state. If the
+	// group only takes no writes, or its commits are late, reads go on.
 	switch {
-	case n.lead == nil && !n.host.follows,
-		n.lead != nil && (!n.mayRead() || n.lead.rounds.Overdue() > n.scaled(overdueTime)):
+	case n.lead == nil && !n.host.follows, n.lead != nil && !n.mayRead():
 		return HoldAll
-	case !n.serving():
+	case !n.serving(), n.lead != nil && n.lead.rounds.Overdue() > n.scaled(overdueTime):
 		return HoldWrites
 	}
 	return HoldNothing

@@ -38,6 +38,7 @@ func (n *Node) reviewMembers() {
 				l.linked[r.Member] = n.awake()
 			}
 		}
+		n.reviewPaces()
 		n.reviewJoining()
 		l.rounds.NeedRoom(n.neededRoom())
 	}
@@ -124,7 +125,7 @@ func (n *Node) unfit(m Member, maxBehind time.Duration) string {
 	case l.rounds != nil && n.passed(silenceTime, max(l.linked[m], n.host.since)):
 		return "it does not replicate"
 	// A round ages on the real clock, so a primary that has stood still first lets the member answer.
-	case l.replicas[m].Behind > n.scaled(maxBehind) && n.passed(dropTime, n.clock.stalled):
+	case l.replicas[m].Behind > n.scaled(maxBehind) && n.passed(dropTime, n.clock.stalled) && !n.sharesItsLag(m):
 		return "it is too far behind"
 	}
 	return ""
@@ -169,6 +170,14 @@ func (n *Node) proposeMembers() *proposal {
 		if n.inTheWay(m, staying) {
 			members = slices.DeleteFunc(members, func(kept Member) bool { return kept == m })
 			reasons = append(reasons, n.record.name(m.ID)+": its disk is full")
+		}
+	}
+
+	// A slow member leaves if the group can do without it.
+	for _, m := range slices.Clone(members) {
+		if l.paces.of[m].slow && len(members)+len(added) > n.record.Copies {
+			members = slices.DeleteFunc(members, func(kept Member) bool { return kept == m })
+			reasons = append(reasons, n.record.name(m.ID)+": it is far slower than the others")
 		}
 	}
 
@@ -233,7 +242,7 @@ func (n *Node) bar(id string) {
 // members.
 func (n *Node) isBarred(id string) bool {
 	b := n.lead.barred[id]
-	if n.passed(b.wait, b.since) {
+	if n.passed(b.wait, b.since) && !slices.Contains(n.slowNodes(), id) {
 		return false
 	}
 	fit, _ := n.fitMembers()

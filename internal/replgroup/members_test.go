@@ -26,7 +26,7 @@ func TestLaggingMemberIsDropped(t *testing.T) {
 		a, _, c := w.three()
 		w.do(func() { c.noRounds = true })
 		w.staysUnchanged(4 * time.Second)
-		w.wantHold(a, HoldAll)
+		w.wantHold(a, HoldWrites)
 		w.writesResume(2 * time.Second)
 		w.staysUnchanged(3 * time.Second)
 	})

@@ -104,6 +104,8 @@ func (n *Node) nodeStatus(node Peer) NodeStatus {
 		s.Note = "its log may have lost frames"
 	case node.Priority == 0:
 		s.Note = "its replica-priority is 0"
+	case n.isSlow(s.ID):
+		s.Note = "it is far slower than the others"
 	case n.lead != nil && n.isBarred(node.ID):
 		s.Note = "it was dropped several times, and is added again after a pause"
 	default:
@@ -244,6 +246,9 @@ func (n *Node) nodeProblems(s *Status) {
 		case r.Stuck && !node.InSync:
 			s.nodeProblem(health.NodeStuck, "%s is not in sync, and makes no progress: %s. If that lasts, check its "+
 				"disk, and the network between that node and the primary.", addr, node.Note)
+		case n.isSlow(node.ID) && node.Priority != 0:
+			s.nodeProblem(health.NodeSlow, "%s acknowledges writes far more slowly than the other nodes, so it is in "+
+				"sync only while cluster-copies needs it. Check its disk, and its link to the primary.", addr)
 		case !node.InSync && node.Priority != 0:
 			s.nodeProblem(health.NodeBehind, "%s is not in sync: %s.", addr, node.Note)
 		case r.NoStore && !n.lacksStore():

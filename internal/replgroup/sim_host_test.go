@@ -194,7 +194,9 @@ func (r *fakeRounds) replicate(replica *machine) {
 		return
 	}
 	if !w.cuts[[2]*machine{replica, m}] {
-		l.acked = l.received
+		for l.acked < l.received && r.ageAfter(l.acked) >= replica.roundTime {
+			l.acked++
+		}
 	}
 	if !w.cuts[[2]*machine{m, replica}] {
 		same := min(len(replica.frames), len(m.frames))

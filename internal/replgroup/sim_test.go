@@ -61,14 +61,15 @@ type machine struct {
 	replaced uint64   // Options.Replaced
 	founders []string // Options.Founders
 
-	noEtcd   bool
-	noRounds bool          // replication to it is stuck, and heartbeats are not
-	noOutlet bool          // replication from it fails, and heartbeats do not
-	state    Progress      // what its server reports, beside the log
-	slowDisk time.Duration // for Remember, Follow and Lead
-	fault    error
-	leadErr  error
-	*process // the last one that was started
+	noEtcd    bool
+	noRounds  bool          // replication to it is stuck, and heartbeats are not
+	roundTime time.Duration // until it acknowledges a round
+	noOutlet  bool          // replication from it fails, and heartbeats do not
+	state     Progress      // what its server reports, beside the log
+	slowDisk  time.Duration // for Remember, Follow and Lead
+	fault     error
+	leadErr   error
+	*process  // the last one that was started
 }
 
 // simulate runs a test in a world with a group of the given size, in which all nodes are in sync.

@@ -23,6 +23,7 @@ const (
 	NodeDown        Code = "node-down"
 	NodeRefuses     Code = "node-refuses"
 	NodeBehind      Code = "node-behind"
+	NodeSlow        Code = "node-slow"
 	NodeStuck       Code = "node-stuck"
 	DiskFull        Code = "disk-full"
 	LogFailed       Code = "log-failed"
