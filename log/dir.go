@@ -30,6 +30,7 @@ type Dir struct {
 	keepTime  atomic.Int64 // nanoseconds
 
 	unsynced unsynced
+	pace     pace
 
 	maintenance  maintenance
 	sealing      sync.Mutex         // held while segments are sealed; taken before any other lock
@@ -40,9 +41,10 @@ type Dir struct {
 	man    *manifest  // changed by setManifest only
 	closed bool
 
-	version  atomic.Int64  // of man
-	features atomic.Uint32 // of man
-	stopped  atomic.Bool   // a log has had a sticky error
+	shown    atomic.Pointer[manifest] // man, for readers: mu is held over fsyncs
+	version  atomic.Int64             // of man
+	features atomic.Uint32            // of man
+	stopped  atomic.Bool              // a log has had a sticky error
 
 	stopTold chan struct{} // see Stopped
 	tellStop func()        // closes stopTold, once
@@ -167,6 +169,7 @@ func (d *Dir) publishIn(f vfs.File, m *manifest) (replaced, error) {
 // REQUIRES: d.mu, or nobody else uses d yet.
 func (d *Dir) setManifest(m *manifest) {
 	d.man = m
+	d.shown.Store(m)
 	d.version.Store(int64(m.Version))
 	d.features.Store(uint32(m.features()))
 }
@@ -174,12 +177,11 @@ func (d *Dir) setManifest(m *manifest) {
 // Snapshot returns the newest snapshot set on record and its cursor for each shard. Without a set
 // the id is "".
 func (d *Dir) Snapshot() (id string, cursors []Cursor) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.man.Snapshot == nil {
+	set := d.shown.Load().Snapshot
+	if set == nil {
 		return "", nil
 	}
-	return d.man.Snapshot.ID, append([]Cursor(nil), d.man.Snapshot.Cursors...)
+	return set.ID, append([]Cursor(nil), set.Cursors...)
 }
 
 // SetSnapshot records the newest snapshot set; "" records that there is none. If it fails, either

@@ -221,6 +221,8 @@
 //	cursor.go, lineage.go, clock.go     positions, generations and times
 //	shardset.go                         a set of shards
 //	log.go, writer.go, committer.go     one shard's log: appending, writing and syncing
+//	roll.go                             ending a segment
+//	slow.go                             writing without waiting for a slow disk
 //	resync.go                           what follows a failed fsync
 //	pagecache.go                        a log that grows fast gives its cached pages back
 //	watermark.go                        what readers may see, and who waits for a watermark

@@ -18,11 +18,7 @@ import (
 func (d *Dir) follows() bool { return d.o.Follower && (d.man.Follower || d.o.Demote) }
 
 // Follower reports whether the manifest says that the directory is a follower.
-func (d *Dir) Follower() bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.man.Follower
-}
+func (d *Dir) Follower() bool { return d.shown.Load().Follower }
 
 // Follow records that the directory is a follower from now on. A follower is the directory of a
 // replica.

@@ -67,6 +67,9 @@ type Log struct {
 	wmu sync.Mutex // guards w, the file side
 	w   fileSide
 
+	trying      sync.Mutex  // callers of TryFlush wait for each other here, which needs no timer; taken before wmu
+	lockAwaited atomic.Bool // see lockSoon
+
 	smu      sync.Mutex // held while syncing; together with wmu while the file changes
 	markFile vfs.File   // the durable mark; nil: read-only
 	markBuf  [markBytes]byte

@@ -67,11 +67,7 @@ func (d *Dir) setPin(name string, from []Cursor) error {
 }
 
 // Pins returns the retention pins by name.
-func (d *Dir) Pins() map[string][]Cursor {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.man.clone().Pins
-}
+func (d *Dir) Pins() map[string][]Cursor { return d.shown.Load().clone().Pins }
 
 // DropUnneeded removes the segments that are not needed any more, and returns how many it has
 // removed. It may be called at any time. It keeps

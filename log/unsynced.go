@@ -71,6 +71,9 @@ func (d *Dir) PrepareFlush() {
 			_ = l.Sync()
 		}
 	}
+	if d.Slow() {
+		_ = d.withoutWriters(func() error { return nil }) // waits for the fsyncs that are under way
+	}
 }
 
 // BeginAfterFlush is BridgeGeneration with the cause CauseFlush. If the bridge has no second part

@@ -47,8 +47,8 @@ func (f *backFile) WriteBack(off, n int64) {
 }
 
 // TestWriteBack: under everysec the disk begins to write before the sync of the second, each page
-// once, and from the start again in the next segment. Under always the sync comes at once, and
-// under no the system decides. So nothing is asked for there.
+// once, and from the start again in the next segment. So it does under no, where a roll would find
+// a whole segment to write. Under always the sync comes at once, and nothing is asked for.
 func TestWriteBack(t *testing.T) {
 	for _, policy := range []Policy{EverySec, Always, No} {
 		t.Run(policy.String(), func(t *testing.T) {
@@ -63,7 +63,7 @@ func TestWriteBack(t *testing.T) {
 					l.maintain(false)
 				}
 				asked := fsys.take()
-				if policy != EverySec {
+				if policy == Always {
 					if len(asked) > 0 {
 						t.Fatalf("asked for %v", asked)
 					}

@@ -29,26 +29,30 @@ const Overhead = frameHeader + txnExtension
 //
 // REQUIRES: the shard's lock.
 func (l *Log) Reserve(n int) error {
-	if n < largeAppend && l.bytes.Load()+int64(n) <= l.limit.Load() {
+	if n < largeAppend && l.hasRoom(n) {
 		return nil
 	}
-	return l.reserveSlow(int64(n))
-}
 
-// reserveSlow is Reserve for a large group, or for when the reserved disk space is used up or
-// writes are refused.
-func (l *Log) reserveSlow(n int64) error {
 	// A pipeline of large values is written in parts, while they are in the processor's cache. So the
 	// buffer stays small enough to be kept. The caller's Flush meets the same error.
 	if l.unwritten() >= writeEarly {
 		_ = l.Flush()
 	}
-	if l.bytes.Load()+n <= l.limit.Load() {
+	if l.hasRoom(n) {
 		return nil
 	}
 
 	l.wmu.Lock()
 	defer l.wmu.Unlock()
+	return l.makeRoom(n)
+}
+
+func (l *Log) hasRoom(n int) bool { return l.bytes.Load()+int64(n) <= l.limit.Load() }
+
+// makeRoom is Reserve for when the reserved disk space is used up, or writes are refused.
+//
+// REQUIRES: wmu.
+func (l *Log) makeRoom(n int) error {
 	if err := l.Err(); err != nil {
 		return err
 	}
@@ -68,7 +72,7 @@ func (l *Log) reserveSlow(n int64) error {
 		}
 	}
 
-	return l.grow(n)
+	return l.grow(int64(n))
 }
 
 // unwritten returns the bytes in the encoder's buffer.
@@ -258,6 +262,7 @@ func (l *Log) writeOut() error {
 	w.bytes += w.tail.pos - pos
 	l.writtenBytes.Store(w.bytes)
 	w.seg.end.Store(w.tail.pos)
+	w.alloc = max(w.alloc, w.tail.pos) // see TryReserve
 	l.writtenTxn.Store(w.tail.txn)
 	g.written.Store(w.outNext)
 
@@ -413,7 +418,7 @@ func (l *Log) needsZeros() bool {
 //
 // REQUIRES: wmu.
 func (l *Log) needsWriteBack() bool {
-	return l.wholePages()-l.w.writeBack >= writeBackEvery && l.Policy() == EverySec
+	return l.wholePages()-l.w.writeBack >= writeBackEvery && l.Policy() != Always
 }
 
 // wholePages returns how many bytes of the newest segment lie in full pages. The last page is still

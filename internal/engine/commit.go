@@ -113,11 +113,20 @@ func (e *Engine) room(mask log.ShardSet, size int) error {
 		return err
 	}
 	for m := mask; m != 0; m = m.Rest() {
-		if err := e.shards[m.First()].log().Reserve(size); err != nil {
+		if err := e.reserve(e.shards[m.First()].log(), size); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// reserve asks one log for room. The caller holds locks that readers need, so it waits for a slow
+// disk only if that is nearly full.
+func (e *Engine) reserve(l *log.Log, size int) error {
+	if e.disk.Scarce() {
+		return l.Reserve(size)
+	}
+	return l.TryReserve(size)
 }
 
 // appendGroup writes the planned effects to the logs as one group. With fold it also folds them.
@@ -220,9 +229,7 @@ func (sh *shard) setMarks(marks []command.Mark, ef *effect.Effect) {
 // its planner has a bug. Then the process ends before the group can reach the file.
 func (sh *shard) apply(p *command.Planned, by *origin, fold bool) {
 	ef, l := &p.Effect, sh.log()
-	if sh.changes != nil {
-		sh.changes.add(ef)
-	}
+	sh.noteChange(ef)
 	l.SetCause(causeOf(p, by.cause))
 	l.SetCommand(by.commandOf(p))
 	l.SetCondition(by.conditionOf(p))

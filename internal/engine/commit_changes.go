@@ -33,15 +33,32 @@ func (c *shardChanges) touch() uint64 {
 	return open
 }
 
-// add records an effect.
-func (c *shardChanges) add(ef *effect.Effect) {
-	round, keys := c.touch(), 0
+// noteChange records the keys of an effect, for the reads that must wait for it. REQUIRES: sh.mu
+// held, and the effect's group has not ended.
+func (sh *shard) noteChange(ef *effect.Effect) {
+	keys := 0
 	ef.EachKey(func(key []byte) {
-		c.keys[slotOf(key)] = uint32(round) //nolint:gosec // roundOf restores the high bits
+		sh.noteChangeOf(key)
 		keys++
 	})
 	if keys == 0 {
-		c.all = round
+		sh.noteChangeOfAll()
+	}
+}
+
+func (sh *shard) noteChangeOf(key []byte) {
+	if c := sh.changes; c != nil {
+		c.keys[slotOf(key)] = uint32(c.touch()) //nolint:gosec // roundOf restores the high bits
+	} else {
+		sh.unsafe.add(sh.log(), key)
+	}
+}
+
+func (sh *shard) noteChangeOfAll() {
+	if c := sh.changes; c != nil {
+		c.all = c.touch()
+	} else {
+		sh.unsafe.addAll(sh.log())
 	}
 }
 
@@ -54,9 +71,7 @@ func (c *shardChanges) roundOf(key []byte) uint64 {
 // changeAll records a change of any key on the shards of mask. REQUIRES: their locks are held.
 func (e *Engine) changeAll(mask log.ShardSet) {
 	for i := range mask.Each() {
-		if c := e.shards[i].changes; c != nil {
-			c.all = c.touch()
-		}
+		e.shards[i].noteChangeOfAll()
 	}
 }
 

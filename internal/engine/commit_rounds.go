@@ -198,8 +198,8 @@ func (r *rounds) want(round uint64) {
 }
 
 // settleRounds is Settle in a replica group. A committed round is also safe on this node's disk.
-func (e *Engine) settleRounds(t *Ticket) (done bool, err error) {
-	if err := e.flush(t.mask); err != nil {
+func (e *Engine) settleRounds(t *Ticket, flush flusher) (done bool, err error) {
+	if _, err := e.flushBy(flush, t.mask); err != nil { // EndRound writes what is left
 		return false, errors.Join(ErrUncommitted, e.awaitRepair(err))
 	}
 	r := &e.rounds

@@ -85,7 +85,7 @@ func (e *Engine) noteRead(mask log.ShardSet, t *Ticket) {
 			e.rounds.note(t, sh.changes.any)
 			continue
 		}
-		if l := sh.log(); e.safe.tail(l) >= l.Appended() && sh.lastTxn <= e.txns.settled.Load() {
+		if e.isSafe(sh) {
 			continue
 		}
 
@@ -96,6 +96,12 @@ func (e *Engine) noteRead(mask log.ShardSet, t *Ticket) {
 		}
 		t.note(sh)
 	}
+}
+
+// isSafe reports whether all frames of a shard are safe on this node. REQUIRES: sh.mu held.
+func (e *Engine) isSafe(sh *shard) bool {
+	l := sh.log()
+	return e.safe.tail(l) >= l.Appended() && sh.lastTxn <= e.txns.settled.Load()
 }
 
 // Lost reports whether an error of Settle, Await or OnSafe means that unsafe writes are lost. Then
@@ -119,11 +125,14 @@ func (e *Engine) Await(t *Ticket) error {
 // OnSafe calls fn exactly once, from any goroutine. It passes nil when everything that t depends on
 // is safe, or an error when that can no longer happen. fn must not block. t is copied.
 func (e *Engine) OnSafe(t *Ticket, fn func(error)) {
-	if e.rounds.on {
+	switch {
+	case e.rounds.on:
 		e.rounds.onCommit(t.rounds, time.Now(), fn)
-		return
+	case e.safe.waits():
+		e.onDurable(t, fn)
+	default:
+		e.onWritten(t, fn)
 	}
-	e.onDurable(t, fn)
 }
 
 // onDurable is OnSafe for the disk alone.

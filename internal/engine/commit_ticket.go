@@ -98,7 +98,24 @@ func (t *Ticket) note(sh *shard) {
 // error matches ErrUncommitted.
 //
 // Safe for concurrent use, each call with its own ticket.
-func (e *Engine) Settle(t *Ticket) (done bool, err error) {
+func (e *Engine) Settle(t *Ticket) (done bool, err error) { return e.settle(t, flushNow) }
+
+// TrySettle is Settle for an event loop. While the disk is slow, it returns false under every
+// policy. OnSafe then writes the frames.
+func (e *Engine) TrySettle(t *Ticket) (done bool, err error) {
+	if e.late.busy.Load() {
+		return e.settle(t, flushLater)
+	}
+	return e.settle(t, (*log.Log).TryFlush)
+}
+
+// flusher writes the frames of a log to its file, or returns false.
+type flusher func(*log.Log) (done bool, err error)
+
+func flushNow(l *log.Log) (bool, error) { return true, l.Flush() }
+func flushLater(*log.Log) (bool, error) { return false, nil }
+
+func (e *Engine) settle(t *Ticket, flush flusher) (done bool, err error) {
 	if t.Empty() {
 		return true, nil
 	}
@@ -110,12 +127,12 @@ func (e *Engine) Settle(t *Ticket) (done bool, err error) {
 	}
 	e.brake.apply(t.count.Writes)
 	if e.rounds.on {
-		return e.settleRounds(t)
+		return e.settleRounds(t, flush)
 	}
 	if e.safe.waits() {
 		done, err = e.settleDurable(t)
 	} else {
-		done, err = true, e.settleWritten(t)
+		done, err = e.settleWritten(t, flush)
 	}
 	if err != nil {
 		return false, e.awaitRepair(err)
@@ -135,17 +152,11 @@ func (e *Engine) awaitRepair(err error) error {
 }
 
 // settleWritten writes what t depends on to the log files.
-func (e *Engine) settleWritten(t *Ticket) error {
-	if err := e.flush(t.mask); err != nil {
-		return err
+func (e *Engine) settleWritten(t *Ticket, flush flusher) (done bool, err error) {
+	if done, err = e.flushBy(flush, t.mask|e.txns.dependencies(t)); done {
+		e.txns.settle()
 	}
-	if t.txn > e.txns.settled.Load() {
-		if err := e.flush(e.txns.dependencies(t)); err != nil {
-			return err
-		}
-	}
-	e.txns.settle()
-	return nil
+	return done, err
 }
 
 // Flush writes what has been appended to the log of one shard, so that readers see it as far as the
@@ -168,13 +179,18 @@ func (e *Engine) Flush(shard int) error {
 // flush writes the logs of the shards in mask. It returns the first error, but ignores a log that
 // was closed because another one replaces it.
 func (e *Engine) flush(mask log.ShardSet) error {
+	_, err := e.flushBy(flushNow, mask)
+	return err
+}
+
+func (e *Engine) flushBy(flush flusher, mask log.ShardSet) (bool, error) {
 	for m := mask; m != 0; m = m.Rest() {
 		l := e.shards[m.First()].log()
-		if err := l.Flush(); err != nil && !(errors.Is(err, log.ErrClosed) && e.replaced(m.First(), l)) {
-			return err
+		if done, err := flush(l); !done || (err != nil && !(errors.Is(err, log.ErrClosed) && e.replaced(m.First(), l))) {
+			return false, err
 		}
 	}
-	return nil
+	return true, nil
 }
 
 // settleDurable reports whether everything that t depends on is durable. If not, it starts the

@@ -113,6 +113,7 @@ type Engine struct {
 	evictor evictor
 	large   largeGroups
 	quick   quickSyncs
+	late    lateWriter
 	brake   brake
 
 	// Housekeeping: see upkeep.go.
@@ -241,7 +242,8 @@ func (e *Engine) start(rep *Report) error {
 	e.keyspaces = make([]*state.Keyspace, e.Dir().Shards())
 	for i := range e.keyspaces {
 		e.shards = append(e.shards, &shard{
-			id: i, cap: ^uint64(0), readyClock: &e.readyClock, first: e.keyspaces, markers: &e.markers,
+			unsafe: unsafeKeys{safe: &e.safe},
+			id:     i, cap: ^uint64(0), readyClock: &e.readyClock, first: e.keyspaces, markers: &e.markers,
 		})
 		lockorder.Number(&e.shards[i].mu)
 		e.shards[i].lg.Store(e.Dir().Log(i))
@@ -299,6 +301,7 @@ func (e *Engine) Close(clean bool) (err error) {
 		e.expirer.close()
 		e.keeper.Close()
 		e.quick.close()
+		e.late.wait()
 		if e.broken.Load() != nil {
 			<-e.repaired
 		}

@@ -268,10 +268,10 @@ func (n *notes) abandon() {
 	}
 }
 
-// tell calls Committed: at once or, under always and in a replica group, when the frames of the
-// shards in mask are safe.
+// tell calls Committed: at once or, under always, with a slow disk and in a replica group, when the
+// frames of the shards in mask are safe.
 func (e *Engine) tell(c *Changes, mask log.ShardSet) {
-	if !e.safe.waits() && !e.rounds.on {
+	if !e.safe.waits() && !e.rounds.on && !e.late.busy.Load() {
 		e.listener().Committed(c)
 		return
 	}
@@ -285,7 +285,7 @@ func (e *Engine) tell(c *Changes, mask log.ShardSet) {
 // tellAfter calls Committed when everything that t depends on is safe.
 func (e *Engine) tellAfter(t *Ticket, c *Changes) {
 	n := e.notifications.add(c)
-	settle := func(err error) { e.notifications.settle(n, err == nil, e.listener()) }
+	settle := func(err error) { e.notifications.settle(n, !Lost(err), e.listener()) }
 	if e.rounds.on {
 		e.rounds.onCommit(t.rounds, time.Time{}, settle) // a late commit must still invalidate caches
 		return

@@ -47,7 +47,9 @@ func (p *largePart) encodeAmendments() error {
 // values are published.
 func (p *largePart) foldAmendments() {
 	for i := range p.amendments {
-		if ef := &p.amendments[i].Effect; p.sh.dbs.Fold(ef) != nil {
+		ef := &p.amendments[i].Effect
+		p.sh.noteChange(ef)
+		if p.sh.dbs.Fold(ef) != nil {
 			crash(fmt.Errorf("engine: an amendment does not fold: %s", ef.Op))
 		}
 	}

@@ -143,7 +143,6 @@ func (g *LargeGroup) commit() error {
 	}
 
 	n := e.newNotes(g.ticket.Client)
-	e.changeAll(mask)
 	g.apply(mask, now, n)
 	n.deliver(mask)
 	e.noteWrite(mask, g.ticket)
@@ -352,6 +351,7 @@ func (g *LargeGroup) publish(p *largePart, now int64, n *notes) {
 func (g *LargeGroup) change(p *largePart, r *keyRun, ef *effect.Effect) {
 	sh := p.sh
 	sh.announce(ef)
+	sh.noteChangeOf(r.key)
 	if ef.Op == effect.Del {
 		if err := sh.dbs.Fold(ef); err != nil {
 			crash(fmt.Errorf("engine: a planned effect does not fold: %s: %w", ef.Op, err))

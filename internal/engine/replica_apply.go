@@ -259,10 +259,8 @@ func (a *Applier) applyTransaction(txn uint64) (done bool, err error) {
 // appendGroup appends a group's part to the log of its shard, byte for byte, and folds it.
 // REQUIRES: the lock of sh is held.
 func (a *Applier) appendGroup(sh *shard, g *primaryGroup, now int64) error {
-	if sh.changes != nil {
-		for i := range g.n {
-			sh.changes.add(&g.effects[i])
-		}
+	for i := range g.n {
+		sh.noteChange(&g.effects[i])
 	}
 	if _, err := sh.log().AppendRaw(g.start, g.raw); err != nil {
 		return err

@@ -69,7 +69,7 @@ func (e *Engine) plan(c *command.Ctx, mask log.ShardSet, t *Ticket) {
 		e.dropPast(c, t)
 		if e.rounds.on {
 			e.noteKeys(c, mask, t)
-		} else {
+		} else if !t.Empty() || !e.sawOnlySafeKeys(c, mask) { // after a write, a pipeline waits anyway
 			e.noteRead(mask, t)
 		}
 		return

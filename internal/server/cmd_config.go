@@ -4,6 +4,7 @@ import (
 	"log/slog"
 
 	"github.com/kevydb/kevy/internal/base/ascii"
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/server/erasure"
@@ -72,6 +73,15 @@ func configSet(s *session, args [][]byte) {
 		return
 	}
 	s.onLoop(func() { srv.applyToShards(rest) })
+	if rest.snapshots && !s.multi.running {
+		s.args = longcopy.CloneArgs(args)
+		s.startJob(jobRuns, func(j *job) {
+			srv.applyRetention(rest)
+			j.w.OK()
+		})
+		return
+	}
+	s.onLoop(func() { srv.applyRetention(rest) })
 	s.w.OK()
 }
 

@@ -163,14 +163,22 @@ func (srv *Server) applyToShards(changed shardSettings) {
 	if changed.eviction {
 		srv.eng.SetEviction(eviction(cfg))
 	}
-	if changed.snapshots {
-		srv.eng.Snapshots().SetPolicy(SnapshotPolicy(cfg))
-		srv.checkSnapshots()
-	}
-	if changed.maxAge && !srv.eng.IsReplica() {
-		srv.eng.Eraser().FollowMaxAge(0) // ends the limit that a failover has brought
-	}
 	if changed.encodings {
 		srv.eng.SetLimits(Limits(cfg))
+	}
+}
+
+// applyRetention puts the settings of snapshots and history into force. It waits for the disk,
+// because the manifest records what is kept. REQUIRES: the caller holds no shard lock.
+func (srv *Server) applyRetention(changed shardSettings) {
+	if !changed.snapshots || srv.opt.Guest != nil {
+		return
+	}
+	srv.retaining.Lock()
+	defer srv.retaining.Unlock()
+	srv.eng.Snapshots().SetPolicy(SnapshotPolicy(srv.config()))
+	srv.checkSnapshots()
+	if changed.maxAge && !srv.eng.IsReplica() {
+		srv.eng.Eraser().FollowMaxAge(0) // ends the limit that a failover has brought
 	}
 }

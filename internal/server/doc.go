@@ -13,6 +13,7 @@
 //	sharedusers  cluster-share-users: one set of users for all nodes
 //	clientinfo   the lines and filters of CLIENT LIST and CLIENT KILL
 //	infotext     formats the values of INFO and CLIENT LIST without allocations
+//	diskwatch    reports a slow disk
 //	pause        requests that wait without blocking their event loop
 //	pubsub       channels and their subscribers
 //	tracking     client-side caching: which clients may cache which keys

@@ -22,6 +22,7 @@ func (srv *Server) sample() *metrics.Sample {
 		Incidents:     srv.opt.Incidents.Counts(),
 		Audit:         srv.opt.Auditor.Status(),
 		Certificate:   srv.certificate(),
+		Syncs:         srv.disk.Status(),
 		ForgetPending: len(srv.forgetPending()),
 	}
 	x.Now = time.Now() // after Stats, which waits while a script runs

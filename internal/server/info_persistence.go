@@ -43,12 +43,15 @@ func (r *report) persistence() {
 		"aof_current_size", save.BaseBytes+r.stats.LogGrown, "aof_base_size", save.BaseBytes,
 	)
 
-	r.zeros("aof_pending_rewrite", "aof_buffer_length", "aof_pending_bio_fsync", "aof_delayed_fsync")
+	disk := r.srv.disk.Status()
+	r.fields("aof_pending_rewrite", 0, "aof_buffer_length", r.srv.eng.Dir().Unwritten(), "aof_pending_bio_fsync", 0,
+		"aof_delayed_fsync", disk.Delays)
 
 	// kevy's own fields follow all of Redis's. A field with an error appears only while there is one.
 	r.snapshots()
 	r.srv.opt.Auditor.Status().Info(r.field)
 	r.log()
+	r.field("log_unsynced_seconds", int64(disk.Unsynced.Seconds()))
 	r.archive()
 	r.forgetting()
 	if err := r.stats.WriteErr(); err != nil {

@@ -118,6 +118,11 @@ func (s *session) lacksMemory(cmd *command.Command, args [][]byte, gate uint32) 
 		return false
 	}
 
+	// An eviction is a write, so a read that made one would wait for a slow disk.
+	if !s.needsMemory(cmd, args) && s.srv.eng.DiskIsSlow() {
+		return false
+	}
+
 	if gate&gateScript != 0 || s.makeRoom() || !s.needsMemory(cmd, args) {
 		return false
 	}

@@ -90,7 +90,7 @@ func (h handler) ShortTurns() bool { return !h.srv.eng.RepliesWait() }
 // settle makes the writes of the turn as safe as appendfsync promises. If that takes a wait for the
 // disk, it withholds the replies until then. If the log fails, it replaces them with an error.
 func (h handler) settle(l *loop, touched []*resp.Conn) {
-	done, err := h.srv.eng.Settle(&l.turn)
+	done, err := h.srv.eng.TrySettle(&l.turn)
 	switch {
 	case err != nil:
 		for _, s := range waiting(touched) {
@@ -103,6 +103,7 @@ func (h handler) settle(l *loop, touched []*resp.Conn) {
 		for _, s := range held {
 			s.conn.Hold()
 		}
+		h.srv.limitUnwritten()
 		h.srv.eng.OnSafe(&l.turn, func(err error) {
 			for _, s := range held {
 				s.conn.Release(func() {
@@ -113,6 +114,25 @@ func (h handler) settle(l *loop, touched []*resp.Conn) {
 			}
 		})
 	}
+}
+
+// mostUnwritten bounds the frames that wait in memory for a slow disk. A connection runs nothing
+// while its reply waits, but clients time out and come back on new connections.
+const mostUnwritten = 8 << 20
+
+// limitUnwritten postpones further writes while too many wait for the disk.
+func (srv *Server) limitUnwritten() {
+	if srv.eng.Dir().Unwritten() < mostUnwritten || srv.diskHold.Swap(true) {
+		return
+	}
+	srv.pause.HoldForDisk(true)
+	srv.jobs.Go(func() {
+		for i := range srv.eng.Shards() {
+			_ = srv.eng.Flush(i) // the writers get the error
+		}
+		srv.pause.HoldForDisk(false)
+		srv.diskHold.Store(false)
+	})
 }
 
 // waiting returns the sessions whose replies depend on the log.

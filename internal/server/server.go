@@ -25,6 +25,7 @@ import (
 	"github.com/kevydb/kevy/internal/migrate/transfer"
 	"github.com/kevydb/kevy/internal/replica/toredis"
 	"github.com/kevydb/kevy/internal/server/audit"
+	"github.com/kevydb/kevy/internal/server/diskwatch"
 	"github.com/kevydb/kevy/internal/server/erasure"
 	"github.com/kevydb/kevy/internal/server/listen"
 	"github.com/kevydb/kevy/internal/server/memory"
@@ -88,12 +89,16 @@ type Server struct {
 	log  *slog.Logger
 	rs   *resp.Server
 
-	cfg      atomic.Pointer[config.Config]
-	cfgMu    lockorder.Mutex[lockorder.Config]        // held by CONFIG SET, CONFIG REWRITE and Listen
-	applying lockorder.Mutex[lockorder.ShardSettings] // one applyToShards at a time
-	gate     atomic.Uint32                            // reasons to send requests through slowPath, see request_admit.go
-	lfu      atomic.Bool                              // maxmemory-policy is an LFU policy
-	handlers []func(*session, [][]byte)               // by command id
+	cfg       atomic.Pointer[config.Config]
+	cfgMu     lockorder.Mutex[lockorder.Config]        // held by CONFIG SET, CONFIG REWRITE and Listen
+	applying  lockorder.Mutex[lockorder.ShardSettings] // one applyToShards at a time
+	retaining lockorder.Mutex[lockorder.ShardSettings] // one applyRetention at a time
+
+	disk     diskwatch.Watch
+	diskHold atomic.Bool                // see limitUnwritten
+	gate     atomic.Uint32              // reasons to send requests through slowPath, see request_admit.go
+	lfu      atomic.Bool                // maxmemory-policy is an LFU policy
+	handlers []func(*session, [][]byte) // by command id
 
 	clients   clients
 	access    access
@@ -217,6 +222,7 @@ func New(o Options) (*Server, error) {
 		return nil, err
 	}
 	srv.applyToShards(rest)
+	srv.applyRetention(rest)
 	if err := srv.access.load(); err != nil {
 		return nil, err
 	}
@@ -257,6 +263,7 @@ func (srv *Server) Serve() error {
 	srv.started.Do(func() {
 		srv.role.Start()
 		srv.jobs.Go(srv.cron)
+		srv.jobs.Go(func() { srv.disk.Run(srv.ctx, srv.eng.Dir, srv.log) })
 		if srv.routing.on && srv.group.on {
 			srv.jobs.Go(srv.watchRoutes)
 		}
@@ -284,7 +291,7 @@ func (srv *Server) Shutdown(ctx context.Context) error {
 	srv.cancel(errStopping)
 	srv.awaitConsumers()
 
-	err := errors.Join(srv.rs.Shutdown(ctx), srv.metrics.Shutdown(ctx), srv.console.Shutdown(ctx))
+	err := errors.Join(srv.rs.Shutdown(ctx), srv.metrics.Stop(ctx), srv.console.Stop(ctx))
 
 	// Positions are saved only if no goroutine can still append to the log. Otherwise they might be
 	// wrong, and without them replicas just take a full copy.

@@ -64,6 +64,13 @@ groups:
           summary: A write to the disk has failed, and all writes are refused.
           description: Read the server's log, repair or replace the disk, and restart the server.
 
+      - alert: KevyDiskSlow
+        expr: increase(kevy_log_delayed_fsyncs_total[5m]) > 2
+        labels: {severity: warning}
+        annotations:
+          summary: The log has waited seconds for the disk. Writes wait, and a power failure would lose more of them.
+          description: Check the volume's limits and its burst credit. The sizing guide says how fast a disk must be.
+
       - alert: KevyDiskFull
         expr: >-
           kevy_log_disk_full == 1
@@ -184,6 +191,13 @@ groups:
         annotations:
           summary: A replica group is not healthy.
           description: kevy_group_problem has the code. kevy cluster status says what to do.
+
+      - alert: KevyGroupNodeSlow
+        expr: kevy_group_problem{code="node-slow"} > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A node acknowledges writes far more slowly than the others.
+          description: kevy cluster status names it. Check its disk, and its link to the primary.
 
       - alert: KevyGroupNodeOutOfSync
         expr: kevy_group_node_in_sync == 0 and on (instance, job) kevy_group_leading == 1

@@ -38,6 +38,22 @@ tests:
         exp_samples:
           - {labels: '{alertname="KevyCertificateExpired"}', value: 1}
 
+  - name: a disk that stalls for 15 seconds, and a slow node
+    interval: 30s
+    input_series:
+      - *up
+      - {series: 'kevy_log_delayed_fsyncs_total', values: 0x10 1x10 8x10}
+      - {series: 'kevy_group_problem{code="node-slow"}', values: 0x21 1x10}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 8m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - {labels: '{alertname="KevyDiskSlow"}', value: 1}
+          - {labels: '{alertname="KevyGroupNodeSlow"}', value: 1}
+
   - name: a snapshot that differs from the log
     interval: 30s
     input_series:

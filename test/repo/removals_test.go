@@ -31,7 +31,7 @@ var besideTheGate = map[string]string{
 	"internal/history/archive/s3swap.go":     "an object that tests the bucket",
 	"internal/history/archive/stall.go":      "wraps a Store",
 	"internal/history/archive/cache.go":      "a local copy of objects",
-	"log/committer.go:use":                   "space that was reserved after the tail",
+	"log/roll.go:use":                        "space that was reserved after the tail",
 	"log/dir.go:finish":                      "space that was reserved after the tail",
 	"log/truncate.go:truncateFile":           "space that was reserved after the tail",
 	"log/manifest.go":                        "MANIFEST.tmp",

@@ -86,6 +86,9 @@ func (b *Budget) Limited() bool { return b.counted.Load() || b.members.Load() !=
 // Counting reports whether the store's own disk has less than AmpleRoom.
 func (b *Budget) Counting() bool { return b.counted.Load() }
 
+// Scarce reports whether the frames that wait for a slow disk could fill it.
+func (b *Budget) Scarce() bool { return b.counted.Load() && b.left.Load() < 128<<20 }
+
 // Tight is Plan.Tight as of the last Update.
 func (b *Budget) Tight() bool { return b.tight.Load() }
 

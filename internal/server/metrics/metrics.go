@@ -25,6 +25,7 @@ import (
 	"github.com/kevydb/kevy/internal/history/selfaudit"
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replica"
+	"github.com/kevydb/kevy/internal/server/diskwatch"
 	"github.com/kevydb/kevy/internal/server/listen"
 	"github.com/kevydb/kevy/internal/server/stats"
 	"github.com/kevydb/kevy/resp"
@@ -41,6 +42,7 @@ type Sample struct {
 	Audit    selfaudit.Status
 
 	Certificate   *listen.Expiry // nil without a TLS port
+	Syncs         diskwatch.Status
 	Incidents     map[incident.Kind]uint64
 	ForgetPending int // places that may still have erased values
 

@@ -17,6 +17,7 @@ type Clients struct {
 	until   time.Time // no write runs before this time
 	all     bool      // no other command does either
 	held    bool      // no write runs during a failover, whatever clients say
+	forDisk bool      // nor while a slow disk has too much to write
 	timer   *time.Timer
 	waiting queue
 }
@@ -42,11 +43,16 @@ func (p *Clients) End() {
 }
 
 // Hold begins or ends the pause of writes for a failover. It is independent of Begin and End.
-func (p *Clients) Hold(on bool) {
+func (p *Clients) Hold(on bool) { p.set(&p.held, on) }
+
+// HoldForDisk is Hold for a slow disk, and independent of it.
+func (p *Clients) HoldForDisk(on bool) { p.set(&p.forDisk, on) }
+
+func (p *Clients) set(reason *bool, on bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.held != on {
-		p.held = on
+	if *reason != on {
+		*reason = on
 		p.update()
 	}
 }
@@ -67,7 +73,7 @@ func (p *Clients) update() {
 	// Reads may run again even if a failover still holds writes. So all requests are retried, and
 	// the writes among them come back.
 	p.until, p.all = time.Time{}, false
-	p.OnChange(p.held, false)
+	p.OnChange(p.held || p.forDisk, false)
 	p.waiting.retryAll()
 }
 
@@ -82,7 +88,7 @@ func (p *Clients) expired() {
 func (p *Clients) Postpone(r Request) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.held && !time.Now().Before(p.until) {
+	if !p.held && !p.forDisk && !time.Now().Before(p.until) {
 		return false
 	}
 	p.waiting.add(r)

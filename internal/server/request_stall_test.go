@@ -1,0 +1,141 @@
+package server
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/kevydb/kevy/internal/testkit/faultfs"
+	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
+	"github.com/kevydb/kevy/internal/vfs"
+)
+
+// stalling is a server with one loop and one shard, so that all clients share both. A request that
+// waits for its disk never gets a reply.
+type stalling struct {
+	*testServer
+
+	disk           *faultfs.FS
+	writer, reader *client
+}
+
+func startStalling(t *testing.T, settings ...string) *stalling {
+	t.Parallel()
+	set := map[string]string{"shards": "1", "loops": "1"}
+	for i := 0; i < len(settings); i += 2 {
+		set[settings[i]] = settings[i+1]
+	}
+	s := &stalling{disk: faultfs.New(vfs.NewMem())}
+	s.testServer = start(t, testOptions{set: set, fs: s.disk})
+	s.writer, s.reader = s.client(), s.client()
+	s.writer.want("INCR quiet", ":1")
+	return s
+}
+
+func (s *stalling) stall(kinds ...faultfs.OpKind) *faultfs.Stall {
+	stall := s.disk.Stall(kinds...)
+	s.t.Cleanup(stall.End)
+	return stall
+}
+
+// write sends a command, and returns when it is appended.
+func (s *stalling) write(c *client, line string) {
+	l := s.eng.Dir().Log(0)
+	before := l.Tail()
+	c.send(line)
+	wait.For(s.t, "the write", func() bool { return l.Tail() != before })
+}
+
+func (s *stalling) othersGoOn() {
+	s.reader.want("PING", "+PONG")
+	s.reader.want("EXISTS quiet missing", ":1")
+	s.reader.want("STRLEN quiet", ":1")
+	s.reader.do("INFO everything")
+}
+
+func (s *stalling) wantReply(c *client, want string) {
+	s.t.Helper()
+	if got := c.read(); got != want {
+		s.t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+// As on ext4, an fsync hangs first, and later every call does.
+func TestStalledDisk(t *testing.T) {
+	tier.Long(t)
+	for _, policy := range []string{"everysec", "no", "always"} {
+		t.Run(policy, func(t *testing.T) {
+			s := startStalling(t, "appendfsync", policy)
+			syncs := s.stall(faultfs.OpSync)
+			s.write(s.client(), "SET first 1")
+			wait.For(t, "INFO", func() bool {
+				return s.reader.field("persistence", "aof_delayed_fsync") != "0" &&
+					s.reader.field("persistence", "log_unsynced_seconds") != "0"
+			})
+
+			// The write's reply waits, and so does a read of its key. Large writes find no reserved space.
+			all := s.stall()
+			s.write(s.writer, "INCR busy")
+			late := s.client()
+			late.send("STRLEN busy")
+			replies := make(chan string, 2)
+			for _, c := range []*client{s.writer, late} {
+				go func() { replies <- c.read() }()
+			}
+			var large []*client
+			for i := range 20 {
+				large = append(large, s.client())
+				large[i].send(fmt.Sprintf("SET large%d %s", i, strings.Repeat("x", 1<<20)))
+				s.othersGoOn()
+			}
+			wait.For(t, "postponed writes", func() bool { return s.reader.field("clients", "blocked_clients") != "0" })
+			if len(replies) > 0 {
+				t.Fatal("a reply has left before its frames are in the file")
+			}
+
+			syncs.End()
+			all.End()
+			if got := <-replies + <-replies; got != ":1:1" {
+				t.Error(got)
+			}
+			for _, c := range large {
+				s.wantReply(c, "+OK")
+			}
+		})
+	}
+}
+
+func TestReadsPassANewSegment(t *testing.T) {
+	s := startStalling(t, "log-segment-size", "1mb")
+	stall := s.stall(faultfs.OpSyncDir)
+	s.writer.want("SET large "+strings.Repeat("x", 1<<20), "+OK")
+	wait.For(t, "the new segment", stall.Met)
+	s.write(s.writer, "INCR busy")
+	s.othersGoOn()
+	stall.End()
+	s.wantReply(s.writer, ":1")
+}
+
+func TestReadsPassANewRetention(t *testing.T) {
+	s := startStalling(t)
+	stall := s.stall(faultfs.OpSyncDir)
+	s.writer.send("CONFIG SET history-keep-time 0")
+	wait.For(t, "the manifest", stall.Met)
+	s.othersGoOn()
+	stall.End()
+	s.wantReply(s.writer, "+OK")
+}
+
+// A new generation begins with little reserved space.
+func TestReadsPassTheWritesAfterAFlush(t *testing.T) {
+	tier.Long(t)
+	s := startStalling(t)
+	s.writer.want("FLUSHALL", "+OK")
+	s.writer.want("INCR quiet", ":1")
+	stall := s.stall(faultfs.OpPreallocate)
+	s.write(s.writer, "SET large "+strings.Repeat("x", 1<<20))
+	s.othersGoOn()
+	stall.End()
+	s.wantReply(s.writer, "+OK")
+}

@@ -1,0 +1,163 @@
+package log
+
+import (
+	"sync/atomic"
+	"time"
+)
+
+// A write to the page cache takes microseconds, so event loops do it themselves. But it waits while
+// a segment ends, and ext4 blocks it while its journal waits for the disk. The committers meet a
+// slow disk first, because they sync. The loops then keep away from the files.
+const (
+	slowCommitter = 250 * time.Millisecond // for one round of a committer's work
+	slowReserve   = 100 * time.Millisecond
+	slowWrite     = 50 * time.Millisecond
+	lockPatience  = 20 * time.Millisecond
+	slowMemory    = 10 * time.Second // a disk that was slow is likely to be so again
+)
+
+// pace records how the disk of a directory keeps up. Its times are readings of uptime.
+type pace struct {
+	slowAt  atomic.Int64            // the end of the last slow call, or 0
+	working [MaxShards]atomic.Int64 // since when each committer works, or 0
+	probed  int64                   // the logs' bytes at the last probe; it belongs to the first committer
+}
+
+var processStart = time.Now()
+
+func uptime() int64 { return int64(time.Since(processStart)) }
+
+// ended records the end of a call to the disk.
+func (p *pace) ended(began int64, limit time.Duration) {
+	if now := uptime(); now-began > int64(limit) {
+		p.slowAt.Store(now)
+	}
+}
+
+// Stalled returns for how long the logs have been waiting for the disk, or 0.
+func (d *Dir) Stalled() (longest time.Duration) {
+	for i := range d.logs {
+		if since := d.pace.working[i].Load(); since != 0 {
+			longest = max(longest, time.Duration(uptime()-since))
+		}
+	}
+	return longest
+}
+
+// Slow reports whether a write may have to wait for the disk.
+func (d *Dir) Slow() bool {
+	at := d.pace.slowAt.Load()
+	return (at != 0 && uptime()-at < int64(slowMemory)) || d.Stalled() > slowCommitter
+}
+
+// Unwritten returns the bytes of the frames that are appended and not yet in their files.
+func (d *Dir) Unwritten() (bytes int64) {
+	for _, l := range d.logs {
+		if g := l.gen.Load(); g.written.Load() < g.appended.Load() {
+			bytes += max(l.bytes.Load()-l.writtenBytes.Load(), 0)
+		}
+	}
+	return bytes
+}
+
+// TryFlush is Flush for a caller that must not wait for the disk. If it might have to, TryFlush
+// writes nothing and returns false.
+func (l *Log) TryFlush() (done bool, err error) {
+	g := l.gen.Load()
+	if appended := g.appended.Load(); g.written.Load() >= appended {
+		return true, l.Err()
+	}
+	if l.dir.Slow() {
+		return false, nil
+	}
+
+	l.trying.Lock()
+	defer l.trying.Unlock()
+	if !l.wmu.TryLock() && !l.lockSoon() {
+		return false, nil
+	}
+	defer l.wmu.Unlock()
+	defer l.dir.pace.ended(uptime(), slowWrite)
+	return true, l.flush()
+}
+
+// TryReserve is Reserve for a caller that knows the disk to have room. Rather than wait for a slow
+// disk, it admits the frames without reserved space. If the disk is full after all, Flush says so.
+//
+// REQUIRES: the shard's lock.
+func (l *Log) TryReserve(n int) error {
+	if n < largeAppend && l.hasRoom(n) {
+		return nil
+	}
+	if l.limit.Load() == closedLimit || l.refusing.Load() != nil || l.Err() != nil {
+		return l.Reserve(n)
+	}
+	if l.unwritten() >= writeEarly {
+		_, _ = l.TryFlush() // as in Reserve
+	}
+	if l.hasRoom(n) {
+		return nil
+	}
+	if l.dir.Slow() {
+		return nil
+	}
+
+	// Reserving changes the file system's journal, and may be the first call that meets a stall.
+	done := make(chan error, 1)
+	go func() {
+		l.wmu.Lock()
+		defer l.wmu.Unlock()
+		done <- l.makeRoom(n)
+	}()
+	select {
+	case err := <-done:
+		return err
+	case <-time.After(slowReserve):
+		l.dir.pace.slowAt.Store(uptime())
+		return nil
+	}
+}
+
+// lockSoon locks wmu, unless that takes longer than lockPatience. Only one caller spends that time
+// on the same holder.
+func (l *Log) lockSoon() bool {
+	if l.lockAwaited.Swap(true) {
+		return false
+	}
+	locked, gaveUp := make(chan struct{}), make(chan struct{})
+	go func() {
+		l.wmu.Lock()
+		l.lockAwaited.Store(false)
+		select {
+		case locked <- struct{}{}:
+		case <-gaveUp:
+			l.wmu.Unlock()
+		}
+	}()
+	select {
+	case <-locked:
+		return true
+	case <-time.After(lockPatience):
+		close(gaveUp)
+		return false
+	}
+}
+
+// probe syncs the durable mark if the directory has grown. Under the policy No, nothing else would
+// notice a stall before a write blocks.
+func (l *Log) probe() {
+	var bytes int64
+	for _, other := range l.dir.logs {
+		bytes += other.bytes.Load()
+	}
+	if bytes == l.dir.pace.probed {
+		return
+	}
+	l.dir.pace.probed = bytes
+
+	l.smu.Lock()
+	defer l.smu.Unlock()
+	if l.Err() == nil && l.durableEarlier.Load() == nil && l.writeMark(mark{l.DurableTail(), l.w.seg.number}) == nil {
+		_ = l.markFile.Sync() // recovery can do without the mark
+	}
+}
