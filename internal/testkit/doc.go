@@ -12,6 +12,7 @@
 //	group       starts replica groups
 //	netns       makes hosts with a bad network between them
 //	far         is a proxy with delay, a limit and faults
+//	slowdisk    is a real file system on a device with limits, stalls and power failures
 //	s3          starts an S3 server
 //	memcluster  is a cluster without etcd, inside the test's process
 //	crashfs     is a file system whose power can fail
