@@ -39,15 +39,21 @@ func (t *tool) shortServerFlags(usage string) {
 // shortEndpoint returns the server of a tool with shortServerFlags.
 func (t *tool) shortEndpoint() (client.Endpoint, error) {
 	e, err := t.endpoint("addr")
+	if err != nil {
+		return e, err
+	}
+	return t.withRedisPassword(e), nil
+}
 
-	// The variable may be meant for a Redis. So kevy gets it only if it asks, and never with less
-	// protection than the Redis of --write-to has.
+// withRedisPassword adds the password in redis-cli's variable. That may be meant for a Redis. So
+// kevy gets it only if it asks, and never with less protection than the Redis of --write-to has.
+func (t *tool) withRedisPassword(e client.Endpoint) client.Endpoint {
 	password := cmp.Or(os.Getenv(redisPasswordVariable), os.Getenv("VALKEYCLI_AUTH"))
 	exposed := t.otherUsesTLS && e.Dial == nil && !isLocal(e.Addr)
-	if err == nil && password != "" && e.Password == "" && !exposed && wantsPassword(e) {
+	if password != "" && e.Password == "" && !exposed && wantsPassword(e) {
 		e.Password = password
 	}
-	return e, err
+	return e
 }
 
 // wantsPassword reports whether a server refuses a login without a password.

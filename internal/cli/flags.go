@@ -96,6 +96,9 @@ func (t *tool) unknownFlag(err *pflag.NotExistError) error {
 	if err.GetSpecifiedShortnames() != "" { // pflag would quote the whole word, as in -aPASSWORD
 		return fmt.Errorf("unknown flag: -%s (--help lists the flags)", err.GetSpecifiedName())
 	}
+	if err.GetSpecifiedName() == "user" && t.flags.Lookup("login-user") != nil {
+		return fmt.Errorf("%w (--login-user logs in)", err)
+	}
 	var names []string
 	t.flags.VisitAll(func(f *pflag.Flag) { names = append(names, f.Name) })
 	return fmt.Errorf("%w (--help lists the flags%s)", err, config.Nearest(err.GetSpecifiedName(), names))

@@ -15,8 +15,8 @@ import (
 // mostListed is the number of lines at which a list ends.
 const mostListed = 20
 
-const notReplayedNote = `Keys come back even if a client has tried to delete them since.
-Deleting a missing key isn't logged.
+const notReplayedNote = `If your application deleted one of these keys while it was missing, delete it again:
+that DEL found nothing, so it is not in the log.
 `
 
 const byFieldNote = `kevy can't know whether a client has saved a bad value on purpose, or has computed another field

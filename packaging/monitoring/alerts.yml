@@ -86,7 +86,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: A file of the change log is corrupt.
-          description: Run kevy verify on the data directory, then follow the page on recovery.
+          description: Run kevy verify on the data directory, then restore as the guide "Backup and restore" says.
 
       - alert: KevySnapshotsFailing
         expr: kevy_snapshot_failures > 2

@@ -29,7 +29,9 @@ func Explain(err error, servers ...client.Endpoint) error {
 		// The error is explained already.
 	case strings.Contains(text, "NOAUTH "):
 		return fmt.Errorf("%w The password goes into the URL, into --password, or into the environment variable "+
-			"KEVY_REQUIREPASS", err)
+			"KEVY_REQUIREPASS. --login-user names the user", err)
+	case strings.Contains(text, "no user is named") && !strings.Contains(text, "--login-user"):
+		return fmt.Errorf("%w: the user goes into the URL, or into --login-user", err)
 	case strings.Contains(text, "tls: certificate required"):
 		return fmt.Errorf("%w: give a client certificate with --tls-cert-file and --tls-key-file, or with "+
 			"KEVY_TLS_CERT_FILE and KEVY_TLS_KEY_FILE", err)

@@ -100,13 +100,40 @@ func install(t *testing.T) {
 	}
 }
 
+// TestExamples runs the manual's programs, also as the application's user of the production checklist.
 func TestExamples(t *testing.T) {
 	install(t)
 	s := proc.ForTest(t)
-	wire.Redial(t, s.Dial).Do("SET", "user:1", "Ada")
+	c := wire.DialT(t, s.Addr).For(t)
+	runExamples(t, c, s.Addr)
+
+	rules := regexp.MustCompile(`"(app on >(\S+) .*)"`).FindStringSubmatch(blocks(t, "docs/guides/production.md", "sh")[0])
+	c.Lines("ACL SETUSER "+rules[1], "ACL SETUSER default off")
+	runExamples(t, c, "app:"+rules[2]+"@"+s.Addr)
+}
+
+func TestShardWorker(t *testing.T) {
+	install(t)
+	s := proc.ForTest(t, "--shards", "1")
+	code := strings.ReplaceAll(blocks(t, "docs/guides/feed-by-shard.md", "python")[0], "127.0.0.1:6379", s.Addr)
+	var out proc.Output
+	cmd := shell(t.Context(), t.TempDir(), `echo 1 0 >cursor-0; exec python3 -uc "$CODE" 0`, "CODE="+code)
+	cmd.Stdout, cmd.Stderr = &out, &out
+	must(t, cmd.Start())
+	t.Cleanup(func() { _ = cmd.Wait() })
+	wait.Match(t, "the resync of a foreign cursor", "everything", out.String)
+
+	wire.Redial(t, s.Dial).Lines("SET user:1 Ada", "FLUSHALL")
+	must(t, s.Stop())
+	wire.Redial(t, s.Again(t).Dial).Do("SET", "user:2", "Grace")
+	wait.Match(t, "the changes", "(?s)Ada.*FLUSHALL.*Grace", out.String)
+}
+
+func runExamples(t *testing.T, c wire.Client, addr string) {
+	c.Do("SET", "user:1", "Ada")
 	programs := map[string]string{"python": `python3 -uc "$CODE"`, "js": `node --input-type=module -e "$CODE"`}
 	code := func(page, language string) string {
-		return "CODE=" + strings.ReplaceAll(blocks(t, page, language)[0], "127.0.0.1:6379", s.Addr)
+		return "CODE=" + strings.ReplaceAll(blocks(t, page, language)[0], "127.0.0.1:6379", addr)
 	}
 	for _, example := range [][2]string{{guide, "python"}, {guide, "js"}, {"README.md", "python"}} {
 		if got := run(t, app, programs[example[1]], code(example[0], example[1])); got != "Ada\n" {
@@ -121,7 +148,7 @@ func TestExamples(t *testing.T) {
 		must(t, cmd.Start())
 		t.Cleanup(func() { _ = cmd.Wait() })
 		wait.Match(t, "follow in "+language, "change.*user:2", func() string {
-			wire.Redial(t, s.Dial).Do("INCR", "user:2")
+			c.Do("INCR", "user:2")
 			return out.String()
 		})
 	}

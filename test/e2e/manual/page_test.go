@@ -30,6 +30,7 @@ type docPage struct {
 	port  int
 	env   []string
 	names []string // pairs: what the page names, and what stands for it in the test
+	shown []string // pairs: what a command prints in the test, and what the page shows for it
 }
 
 // newKevyPage is for a page whose commands need only kevy.
@@ -204,7 +205,7 @@ func (p *docPage) walk(name string) {
 			p.t.Fatalf("not run:\n%s\nthe block before it has printed:\n%s", s.commands, previous)
 		}
 		previous = got
-		if s.output != "" && sameEachTime(string(got)) != sameEachTime(s.output) {
+		if s.output != "" && sameEachTime(strings.NewReplacer(p.shown...).Replace(string(got))) != sameEachTime(s.output) {
 			p.t.Errorf("%s\nprints:\n%s\nthe page shows:\n%s", s.commands, got, s.output)
 		}
 	}

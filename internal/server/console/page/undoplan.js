@@ -121,6 +121,6 @@ export function plan(result, mode, choose) {
       small('The application has gone on without the lost data. If it numbers its records with a counter in kevy, ',
         'new records have got the numbers of old ones. Then stop the writers first.')),
     toCheck(result, 'overwritten', 'overwritten change', small('Another write has replaced these since. The merge keeps its value.')),
-    result.get('returned') > 0 && small('Keys come back even if a client has tried to delete them since.'),
+    result.get('returned') > 0 && small('If your application deleted a key while it was missing, delete it again.'),
   ];
 }
