@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"sync"
 	"time"
 
 	"github.com/kevydb/kevy/internal/bench"
@@ -204,11 +205,7 @@ func (a absence) run(t *trial) (row ReturnRow, err error) {
 	began := time.Now()
 	t.due.Add(int64(a.consumers))
 	cpu, err := cpuOf(t.PID, func() error {
-		for i := range a.consumers {
-			if err := t.follow(positions[i%len(positions)], "PREFIX", a.prefix(i)); err != nil {
-				return err
-			}
-		}
+		a.connect(t, positions)
 		return t.until("the consumers are not current", func() bool {
 			return t.due.Load() == 0 && t.waiting() >= int64(a.consumers)
 		})
@@ -216,6 +213,22 @@ func (a absence) run(t *trial) (row ReturnRow, err error) {
 	row = ReturnRow{Current: time.Since(began).Seconds(), CPU: cpu.Seconds()}
 	row.Writes = (<-written).Rate
 	return row, cmp.Or(err, context.Cause(t.ctx))
+}
+
+// connect lets the consumers return side by side, as many as the server's backlog takes.
+func (a absence) connect(t *trial, positions []string) {
+	const atOnce = 200
+	var all sync.WaitGroup
+	for first := range atOnce {
+		all.Go(func() {
+			for i := first; i < a.consumers && t.ctx.Err() == nil; i += atOnce {
+				if err := t.follow(positions[i%len(positions)], "PREFIX", a.prefix(i)); err != nil {
+					t.fail(err)
+				}
+			}
+		})
+	}
+	all.Wait()
 }
 
 // cpuOf returns the CPU time that a process takes while f runs.

@@ -31,9 +31,10 @@ type trial struct {
 	ctx    context.Context
 	fail   context.CancelCauseFunc
 
-	consumers []bench.Client
-	running   sync.WaitGroup
-	due       atomic.Int64 // events that consumers have yet to get
+	connecting sync.Mutex // for adding to consumers
+	consumers  []bench.Client
+	running    sync.WaitGroup
+	due        atomic.Int64 // events that consumers have yet to get
 }
 
 // steady measures a writer with waiting consumers. join starts one of them.
@@ -117,7 +118,9 @@ func (t *trial) consume(first []string, receive func(c bench.Client) (int, error
 	if err != nil {
 		return err
 	}
+	t.connecting.Lock()
 	t.consumers = append(t.consumers, c)
+	t.connecting.Unlock()
 	if _, err := c.Ask(first...); err != nil {
 		return err
 	}
