@@ -47,7 +47,7 @@ func TestTLS(t *testing.T) {
 	for _, bad := range []struct{ key, value, why string }{
 		{"tls-ca-cert-file", other, "unknown authority"},
 		{"tls-ca-cert-file", "", "unknown authority"}, // the system's
-		{"tls-replication", "no", "EOF"}, // what a TLS port makes of a client without
+		{"tls-replication", "no", "EOF"},              // what a TLS port makes of a client without
 	} {
 		b.Do("CONFIG", "SET", bad.key, bad.value)
 		b.Do("REPLICAOF", "127.0.0.1", "1")
