@@ -124,12 +124,13 @@ func (c *crowd) outage() {
 	}
 	w := c.nodes[c.primary].Load().client()
 	w.want("SELECT 3", "+OK")
-	for range 2 {
-		if _, err := w.Pipeline(slices.Repeat([][][]byte{wire.Bytes("SET", crowdFiller, "v")}, 9000)); err != nil {
-			c.t.Fatal(err)
-		}
-		c.burst()
+	if _, err := w.Pipeline(slices.Repeat([][][]byte{wire.Bytes("SET", crowdFiller, "v")}, 1500)); err != nil {
+		c.t.Fatal(err)
 	}
+
+	// The feed keeps no such value in memory, so the consumers have to search the log.
+	w.want("SET "+crowdFiller+" "+strings.Repeat("x", 1<<20), "+OK")
+	c.burst()
 }
 
 // crowdFiller is the key of the writes that make a consumer fall behind. Its events are counted.
