@@ -26,5 +26,6 @@
 //	bill     measures steady loads with all that the servers do in the background
 //	compare  runs kevy, Redis and Valkey in turns, and prints the tables of the benchmarks page
 //	crowd    measures what many consumers of the feed cost, beside Redis
+//	distance is a proxy with delay and a limit
 //	sweep    measures every command at three sizes, and whole loads
 package bench

@@ -24,6 +24,7 @@ type ReplicaResult struct {
 	CatchUp CatchUpRow      `json:"catch_up"`
 	Lag     LatencyResult   `json:"lag"` // from the write's reply to its frame, delivered by the replica
 	Copies  []FullCopiesRow `json:"full_copies"`
+	Far     []FarRow        `json:"far"`
 }
 
 // ReplicaRow is the rate of SET with some replicas.
@@ -70,6 +71,16 @@ func (r ReplicaResult) Table() *Table {
 	for _, c := range r.Copies {
 		t.Add("full resync, "+c.Name, Count(ratio(float64(c.Keys), c.Seconds)), Number(ratio(c.Source*1e6, float64(c.Keys))),
 			Number(ratio(c.Replica*1e6, float64(c.Keys))), "", "", "", "", Number(c.Seconds))
+	}
+
+	t.Head = append(t.Head, "bytes")
+	for i := range t.Rows {
+		t.Rows[i] = append(t.Rows[i], "")
+	}
+	for _, f := range r.Far {
+		t.Add("first copy of rewritten keys, "+f.Name, "", "", "", "", "", "", "", "", Count(f.CopyBytes))
+		t.Add("SET of 100 bytes, "+f.Name, "", "", "", "", "", "", "", "", Count(f.SetBytes))
+		t.Add("sessions at 80 ms and 20 Mbit/s, "+f.Name, Count(f.Sessions), "", "", "", "", "", "", "", "")
 	}
 	return t
 }

@@ -69,8 +69,8 @@ var benchmarks = []benchmark{
 		loadFlags, runLoad, serverAtAddr,
 	},
 	{
-		"replica", "SET with 0 and 1 replica, catching up, lag, full resyncs; also on redis-server",
-		writersFlags, runStarted(bench.Replica), ownServers,
+		"replica", "SET with 0 and 1 replica, catching up, lag, full resyncs, a far link; also on redis-server",
+		writersFlags, runStarted(measureReplica), ownServers,
 	},
 	{
 		"group", "SET and GET on a replica group, against asynchronous replicas and WAIT",

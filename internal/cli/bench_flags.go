@@ -263,6 +263,16 @@ func (o *benchOptions) peers(args []string, usual []compare.Machine) ([]compare.
 	return compare.On(machines, peers), err
 }
 
+func measureReplica(ctx context.Context, path string, o bench.FeedOptions) (bench.ReplicaResult, error) {
+	r, err := bench.Replica(ctx, path, o)
+	if err == nil {
+		r.Far, err = bench.FarReplicas(ctx, bench.FarOptions{
+			Kevy: path, Redis: compare.NewestRedis(), Session: bill.SetSession, Time: o.Time, Progress: o.Progress,
+		})
+	}
+	return r, err
+}
+
 func crowdFlags(fs *pflag.FlagSet, o *benchOptions) {
 	c := &o.crowd
 	fs.StringVar(&c.Cells, "cells", "", "only cells whose name matches this regular expression, such as own-100/")

@@ -24,10 +24,10 @@ type load struct {
 
 // At the default of 150,000 keys, the cache has 100mb, and room for a third of its keys.
 var loads = []load{
-	{name: "sessions", keys: 1, segmentsMB: 32, fill: setSession, steady: orGet(0.5, setSession)},
+	{name: "sessions", keys: 1, segmentsMB: 32, fill: SetSession, steady: orGet(0.5, SetSession)},
 	{
 		name: "cache", keys: 2, memory: 100 << 20 / 150_000.0, segmentsMB: 32,
-		fill: setSession, steady: orGet(0.4, setSession),
+		fill: SetSession, steady: orGet(0.4, SetSession),
 	},
 	{name: "random-ids", keys: 1, segmentsMB: 32, fill: setRandomIDs, steady: orGet(0.5, setRandomIDs)},
 	{name: "counters", keys: 0.5, segmentsMB: 8, fill: count, steady: count},
@@ -44,7 +44,8 @@ func orGet(share float64, write bench.Generator) bench.Generator {
 	}
 }
 
-func setSession(out []byte, key uint64, r *rand.Rand) []byte {
+// SetSession is a bench.Generator that stores the session of a shop, as JSON.
+func SetSession(out []byte, key uint64, r *rand.Rand) []byte {
 	var room [2 * sessionBytes]byte
 	return appendSet(out, key, appendSession(room[:0], key, r))
 }

@@ -46,7 +46,8 @@ func TestDelayAndLimit(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if took, got := time.Since(began), p.Counts(); took < 90*time.Millisecond || got != (Counts{3750, 3750, 1, 3}) {
+	want := Counts{Up: 3750, Down: 3750, Conns: 1, Trips: 3}
+	if took, got := time.Since(began), p.Counts(); took < 90*time.Millisecond || got != want {
 		t.Errorf("%+v in %v", got, took)
 	}
 }

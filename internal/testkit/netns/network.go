@@ -64,6 +64,7 @@ type Network struct {
 
 	mu     sync.Mutex
 	faults map[direction]*Fault
+	delays map[direction]time.Duration // see Distance
 	rng    *rand.Rand
 }
 
@@ -105,6 +106,18 @@ func (n *Network) Set(from, to *Host, f Fault) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.faults[direction{from.addr, to.addr}] = &f
+}
+
+// Distance puts a round trip between each two of the hosts. It is no fault, so Heal leaves it.
+func (n *Network) Distance(rtt time.Duration, hosts ...*Host) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.delays = map[direction]time.Duration{}
+	for _, from := range hosts {
+		for _, to := range hosts {
+			n.delays[direction{from.addr, to.addr}] = rtt / 2
+		}
+	}
 }
 
 // Both is Set for both directions.
@@ -184,7 +197,7 @@ func (n *Network) decide(d direction, packet []byte) (later time.Duration, passe
 	f := n.faults[d]
 	switch {
 	case f == nil:
-		return 0, true
+		return n.delays[d], true
 	case f.Down || f.Loss > 0 && n.rng.Float64() < f.Loss:
 		return 0, false
 	case f.Stall != "" && bytes.Contains(packet, []byte(f.Stall)):
@@ -196,7 +209,7 @@ func (n *Network) decide(d direction, packet []byte) (later time.Duration, passe
 			f.Down = true
 		}
 	}
-	later = f.Delay
+	later = f.Delay + n.delays[d]
 	if f.Jitter > 0 {
 		later += time.Duration(n.rng.Int64N(int64(f.Jitter)))
 	}
