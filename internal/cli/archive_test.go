@@ -224,6 +224,7 @@ func TestArchiveLateReplica(t *testing.T) {
 	if err := b.Freeze(); err != nil {
 		t.Fatal(err)
 	}
+	wire.Redial(t, a.Dial).Do("CLIENT", "KILL", "TYPE", "replica") // or the frozen one finds the writes in its socket
 	for n := range 5 {
 		write(t, ca, fmt.Sprint("lost", n), 20)
 		archived(t, ca)

@@ -193,7 +193,12 @@ func askActivity(
 	c *client.Conn, server client.Endpoint, options []string, count int, limit time.Duration, reach *logReach,
 ) ([]activity.Row, error) {
 	ask := func(c *client.Conn, count int) ([]activity.Row, error) {
-		reply, err := c.Do(limit, append([]string{"PAST.ACTIVITY", "COUNT", strconv.Itoa(count)}, options...)...)
+		do := c.Do
+		if limit == 0 {
+			do = c.DoLong
+		}
+		reply, err := do(cmp.Or(limit, client.LongSilence),
+			append([]string{"PAST.ACTIVITY", "COUNT", strconv.Itoa(count)}, options...)...)
 		if err != nil {
 			return nil, explainUnknown(err)
 		}
@@ -269,7 +274,7 @@ func (h *historyTool) readLog(c *client.Conn, key string) ([]past.LogEntry, erro
 		if len(changes) > 0 {
 			args = append(args, "BEFORE", changes[len(changes)-1].Cursor)
 		}
-		reply, err := c.Do(0, args...)
+		reply, err := c.DoLong(client.LongSilence, args...)
 		if err != nil {
 			return nil, err
 		}

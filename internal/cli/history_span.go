@@ -24,7 +24,7 @@ type logReach struct {
 
 // add asks one more server.
 func (r *logReach) add(c *client.Conn) {
-	reply, _ := c.Do(0, "PAST.INFO") // a restricted user gets no fields
+	reply, _ := c.DoLong(client.LongSilence, "PAST.INFO") // a restricted user gets no fields
 	sinceMS, told := respmap.Field(reply, "log-since").(int64)
 	r.unknown = r.unknown || !told
 	if sinceMS > r.sinceMS {

@@ -372,5 +372,5 @@ func (o *snapshotOptions) ask(args ...string) (any, error) {
 		return nil, err
 	}
 	defer c.Close()
-	return c.Do(0, args...)
+	return c.DoLong(client.LongSilence, args...)
 }

@@ -242,7 +242,7 @@ func (u *clusterUndo) pinToTime(groups []groupUndo, option string) error {
 // timesOf returns the times at which the groups find the command of a point, oldest first.
 func (u *clusterUndo) timesOf(groups []groupUndo, point string) (times []int64, err error) {
 	found := u.onEach(groups, func(c *client.Conn, _ *groupUndo) (*undoReply, error) {
-		reply, err := c.Do(0, "PAST.POINT", point)
+		reply, err := c.DoLong(client.LongSilence, "PAST.POINT", point)
 		if err != nil {
 			return nil, err
 		}

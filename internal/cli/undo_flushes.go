@@ -57,7 +57,7 @@ func seriesBefore(c *client.Conn, last string) (since string, err error) {
 	if err != nil {
 		return "", err
 	}
-	info, err := c.Do(0, "PAST.INFO")
+	info, err := c.DoLong(client.LongSilence, "PAST.INFO")
 	events, _ := respmap.Field(info, "events").([]any)
 
 	first, flushes := at.UnixMilli(), 0

@@ -140,7 +140,7 @@ func (q undoRequest) args(dry bool) []string {
 
 // send sends PAST.UNDO and returns its reply.
 func (q undoRequest) send(c *client.Conn, dry bool) (*undoReply, error) {
-	reply, err := c.Do(0, q.args(dry)...)
+	reply, err := c.DoLong(client.LongSilence, q.args(dry)...)
 	_, refused := errors.AsType[client.Error](err)
 	switch {
 	case err == nil:

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"context"
 
 	"github.com/kevydb/kevy/internal/client"
 )
@@ -80,6 +81,15 @@ func isTime(text string) bool { return timeOr(text, -1) >= 0 }
 
 // send sends PAST.UNDO, and shows its progress while it waits for the reply.
 func (u *serverUndo) send(dry bool) (*undoReply, error) {
+	// A proxy may have dropped the connection while the user was reading the plan.
+	c := u.conn
+	if u.planned != nil && !u.yes {
+		var err error
+		if c, err = u.server.Connect(context.Background()); err != nil {
+			return nil, err
+		}
+		defer c.Close()
+	}
 	defer u.watchServer(u.server, dry, "PAST.PROGRESS")()
-	return u.ask(u.conn, u.request, dry)
+	return u.ask(c, u.request, dry)
 }

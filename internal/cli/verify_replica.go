@@ -105,7 +105,7 @@ func compareReplica(ctx context.Context, o *replicaOptions) (*comparison, error)
 	defer sc.Close()
 
 	// The replica answers when it has reached the cursors.
-	v, err := rc.Do(0, "PREFIX.DIGEST", o.prefix, "SOURCE")
+	v, err := rc.DoLong(client.LongSilence, "PREFIX.DIGEST", o.prefix, "SOURCE")
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", replica.Addr, err)
 	}
@@ -121,7 +121,7 @@ func compareReplica(ctx context.Context, o *replicaOptions) (*comparison, error)
 		c.Cursors = append(c.Cursors, cur.String())
 		args = append(args, fmt.Sprint(cur.Generation), fmt.Sprint(cur.Offset))
 	}
-	if v, err = sc.Do(0, args...); err == nil {
+	if v, err = sc.DoLong(client.LongSilence, args...); err == nil {
 		_, err = readDigest(v, &c.SourceKeys, &c.SourceDigest)
 	}
 	if err != nil {

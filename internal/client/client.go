@@ -50,22 +50,8 @@ type Conn struct {
 	nc  *patient
 	in  *bufio.Reader
 	out []byte
-}
 
-// patient is a connection whose reads fail when no data arrives for the duration silence. If
-// silence is 0, they wait forever.
-type patient struct {
-	net.Conn
-	silence time.Duration
-}
-
-func (p *patient) Read(b []byte) (int, error) {
-	if p.silence > 0 {
-		if err := p.SetReadDeadline(time.Now().Add(p.silence)); err != nil {
-			return 0, err
-		}
-	}
-	return p.Conn.Read(b)
+	signsOfLife bool // line feeds may come before a reply
 }
 
 // New returns a connection over nc.
@@ -135,7 +121,7 @@ func (c *Conn) Login(limit time.Duration, user, password string) error {
 func (c *Conn) Close() { _ = c.nc.Close() }
 
 // Do sends one command and reads its reply, which is a string, int64, nil or []any. An error reply
-// is returned as an Error. Do fails if the reply takes longer than limit; 0 means no limit.
+// is returned as an Error. Do fails if no byte moves for the duration limit; 0 means no limit.
 func (c *Conn) Do(limit time.Duration, args ...string) (any, error) {
 	argv := make([][]byte, len(args))
 	for i, a := range args {
@@ -154,12 +140,10 @@ func (c *Conn) Do(limit time.Duration, args ...string) (any, error) {
 	return v, nil
 }
 
-// Send sends one command. The caller must read the reply within limit, with methods such as Array,
-// Uint and Bulk. 0 means no limit.
+// Send sends one command. The caller must read the reply, with methods such as Array, Uint and
+// Bulk. limit is as for Do.
 func (c *Conn) Send(limit time.Duration, args ...[]byte) error {
-	if err := c.setLimit(limit); err != nil {
-		return err
-	}
+	c.SetLimit(limit)
 	c.out = redcon.AppendArray(c.out, len(args))
 	for _, a := range args {
 		if len(a) <= bufferSize {
@@ -180,25 +164,15 @@ func (c *Conn) Send(limit time.Duration, args ...[]byte) error {
 }
 
 // Flush sends the queued commands. The caller must read a reply for each, with Skip or a similar
-// method, within limit. 0 means no limit.
+// method. limit is as for Do.
 func (c *Conn) Flush(limit time.Duration) error {
-	if err := c.setLimit(limit); err != nil {
-		return err
-	}
+	c.SetLimit(limit)
 	return c.write(c.out)
-}
-
-func (c *Conn) setLimit(limit time.Duration) error {
-	deadline := time.Time{}
-	if limit > 0 {
-		deadline = time.Now().Add(limit)
-	}
-	return c.nc.SetDeadline(deadline)
 }
 
 // write sends b and empties the queue. REQUIRES: b begins with the queued bytes.
 func (c *Conn) write(b []byte) error {
-	_, err := c.nc.Write(b)
+	err := c.nc.writeAll(b)
 	c.out = c.out[:0]
 	if errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) {
 		return cmp.Or(c.alert(), err)
@@ -227,7 +201,7 @@ func (c *Conn) Queue(args ...[]byte) {
 // Listen prepares for replies that come without requests. A read fails when no data arrives for
 // the duration silence. No other deadline is set.
 func (c *Conn) Listen(silence time.Duration) error {
-	c.nc.silence = silence
+	c.nc.listening, c.nc.limit = silence, 0
 	return c.nc.SetDeadline(time.Time{})
 }
 
@@ -237,9 +211,15 @@ func (c *Conn) Detach(silence time.Duration) (net.Conn, *bufio.Reader, error) {
 	return c.nc, c.in, c.Listen(silence)
 }
 
+// Socket returns the connection below, so that one goroutine can write while another one reads c.
+func (c *Conn) Socket() net.Conn { return c.nc.Conn }
+
 // line reads a line. Its text is valid until the next read.
 func (c *Conn) line() (p reply.Part, err error) {
 	line, err := c.in.ReadSlice('\n')
+	for c.signsOfLife && err == nil && len(line) == 1 {
+		line, err = c.in.ReadSlice('\n')
+	}
 	switch {
 	case errors.Is(err, bufio.ErrBufferFull), err == nil && (len(line) < 3 || line[len(line)-2] != '\r'):
 		return p, fmt.Errorf("%w: %.40q", ErrProtocol, line)
@@ -344,6 +324,16 @@ func (c *Conn) BulkInto(b []byte) ([]byte, error) {
 		return nil, err
 	}
 	return c.bulk(n, b)
+}
+
+// PeekBulk returns the next reply if it is a string that has arrived completely, and otherwise nil.
+// It reads nothing. The slice is valid until the next read.
+func (c *Conn) PeekBulk() []byte {
+	b := c.arrived()
+	if n, size := plainNumber(b, '$'); size > 0 && n <= int64(len(b)-size-2) {
+		return b[size:][:n]
+	}
+	return nil
 }
 
 // MaxBorrowed is more than the longest string that Borrow returns without a copy.

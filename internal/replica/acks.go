@@ -47,9 +47,7 @@ func (p *Primary) Ack(args [][]byte) error {
 	p.mu.Lock()
 	l := p.links[id]
 	if l != nil {
-		l.acks, l.acked = acks, time.Now()
-		l.heard = l.acked
-		p.wakeLocked()
+		l.setAcksLocked(acks)
 	}
 	p.mu.Unlock()
 	if l == nil {
@@ -60,6 +58,40 @@ func (p *Primary) Ack(args [][]byte) error {
 		p.onAck()
 	}
 	return nil
+}
+
+// reach records that the replica has a consistent point.
+func (l *Link) reach(point []log.Cursor) {
+	p := l.primary
+	p.mu.Lock()
+	acks := make([]Ack, len(point))
+	copy(acks, l.acks)
+	l.point = point
+	l.setAcksLocked(acks)
+	p.mu.Unlock()
+	if p.onAck != nil {
+		p.onAck()
+	}
+}
+
+// setAcksLocked takes acknowledgements over, and raises them to l.point. The two kinds of REPL.ACK
+// have different connections, so an older one can come later. REQUIRES: Primary.mu.
+func (l *Link) setAcksLocked(acks []Ack) {
+	for i, c := range l.point {
+		a := &acks[i]
+		if a.Point.Less(c) {
+			a.Point = c
+		}
+		if a.Generation < c.Generation {
+			*a = Ack{Generation: c.Generation, Point: c}
+		}
+		if a.Generation == c.Generation {
+			a.Applied = max(a.Applied, c.Offset)
+		}
+	}
+	l.acks, l.acked = acks, time.Now()
+	l.heard = l.acked
+	l.primary.wakeLocked()
 }
 
 // wakeLocked ends the waits that are fulfilled, and wakes InStep. REQUIRES: p.mu.

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -26,9 +27,9 @@ type fetch struct {
 	sizes []int64    // how many bytes of each file have arrived
 }
 
-// document sends a command and decodes the JSON document in the reply into to.
-func document(c *client.Conn, limit time.Duration, to any, args ...string) error {
-	v, err := c.Do(limit, args...)
+// document sends a command with do, and decodes the JSON document in the reply into to.
+func document(do func(time.Duration, ...string) (any, error), limit time.Duration, to any, args ...string) error {
+	v, err := do(limit, args...)
 	if err != nil {
 		return fmt.Errorf("%s: %w", args[0], err)
 	}
@@ -59,7 +60,7 @@ func (r *Replica) hello(c *client.Conn) (*Hello, error) {
 	host, port := r.o.Announce()
 	h, n := new(Hello), r.o.Engine.Shards()
 	ask := func(format string) error {
-		return document(c, r.greetingTime(), h, "REPL.HELLO", format, strconv.Itoa(n), r.o.ID, port, host)
+		return document(c.Do, r.greetingTime(), h, "REPL.HELLO", format, strconv.Itoa(n), r.o.ID, port, host)
 	}
 	err := ask(format)
 	if format != plain && replied(err, "ERR replication format") { // an older primary
@@ -89,7 +90,7 @@ func (r *Replica) hello(c *client.Conn) (*Hello, error) {
 // announce tells the primary the replica's capabilities, and returns them, also with an error. A
 // primary ignores those that it does not know.
 func (r *Replica) announce(c *client.Conn) (names []string, err error) {
-	names = dataformat.All().Names()
+	names = append(dataformat.All().Names(), capaPush)
 	if wish := r.wish(); wish < dataformat.Newest() {
 		capability, _ := wishWords(wish)
 		names = append(names, capability)
@@ -129,7 +130,7 @@ func (r *Replica) copyAll(ctx context.Context, c *client.Conn, fork []log.Cursor
 	for _, id := range left {
 		args = append(args, begunPrefix+id)
 	}
-	if err := document(c, 0, o, args...); err != nil { // no time limit: the primary may have to write the set first
+	if err := document(c.DoLong, r.o.Timeout(), o, args...); err != nil { // the primary may have to write the set first
 		return err
 	}
 	if len(o.Set.Shards) != r.o.Engine.Shards() || len(o.Lineage) != len(o.Set.Shards) {
@@ -150,10 +151,8 @@ func (r *Replica) copyAll(ctx context.Context, c *client.Conn, fork []log.Cursor
 		return err
 	}
 	r.note(func(s *Status) { s.Syncing, s.SyncTotal = true, o.Set.Bytes() })
-	for i := range o.Set.Shards {
-		if err := r.fetchShard(ctx, c, i, o.Set.Shards[i].Bytes); err != nil {
-			return err
-		}
+	if err := r.fetchAll(ctx, c, o); err != nil {
+		return err
 	}
 
 	// Put the copy in the place of the old data. A copy that fails here is deleted: fetching its rest
@@ -197,44 +196,61 @@ func (r *Replica) begin(o *Offer) error {
 	return nil
 }
 
-// fetchShard requests the rest of a shard's file.
-func (r *Replica) fetchShard(ctx context.Context, c *client.Conn, shard int, size int64) error {
+// filePiece is a part of a shard's file. Each is a request of its own, so a lost connection costs
+// little.
+type filePiece struct{ shard, at, size int64 }
+
+// missingPieces opens the files of a copy, and returns what they lack.
+func (r *Replica) missingPieces(o *Offer) (missing []filePiece, err error) {
 	x := r.boot
-
-	// The file may have a part from an earlier start.
-	if shard == len(x.files) {
-		file, have, err := x.boot.Create(shard)
-		if err != nil {
-			return err
+	for shard, whole := range o.Set.Shards {
+		// The file may have a part from an earlier start.
+		if shard == len(x.files) {
+			file, have, err := x.boot.Create(shard)
+			if err != nil {
+				return nil, err
+			}
+			x.files, x.sizes = append(x.files, file), append(x.sizes, have)
+			r.note(func(s *Status) { s.SyncBytes, s.Resumed = s.SyncBytes+have, s.Resumed+have })
 		}
-		x.files, x.sizes = append(x.files, file), append(x.sizes, have)
-		r.note(func(s *Status) { s.SyncBytes, s.Resumed = s.SyncBytes+have, s.Resumed+have })
+		for at := x.sizes[shard]; at < whole.Bytes; at += pieceBytes {
+			missing = append(missing, filePiece{int64(shard), at, min(pieceBytes, whole.Bytes-at)})
+		}
 	}
+	return missing, nil
+}
 
-	// Each piece is a request of its own, so a lost connection costs one piece at most.
+// fetchAll requests the rest of the offered files. It keeps several requests under way.
+func (r *Replica) fetchAll(ctx context.Context, c *client.Conn, o *Offer) error {
+	missing, err := r.missingPieces(o)
+	if err != nil {
+		return err
+	}
+	number := func(n int64) []byte { return strconv.AppendInt(nil, n, 10) }
+	unasked, underWay := missing, int64(0)
+
 	var b []byte
-	for x.sizes[shard] < size {
-		if err := ctx.Err(); err != nil {
-			return err
+	for _, p := range missing {
+		for ; len(unasked) > 0 && underWay < fetchAhead; unasked = unasked[1:] {
+			c.Queue([]byte("REPL.FETCH"), number(unasked[0].shard), number(unasked[0].at), number(unasked[0].size))
+			underWay += unasked[0].size
 		}
-		err := c.Send(r.o.Timeout(), []byte("REPL.FETCH"), strconv.AppendInt(nil, int64(shard), 10),
-			strconv.AppendInt(nil, x.sizes[shard], 10), strconv.AppendInt(nil, pieceBytes, 10))
-		if err != nil {
+		if err := cmp.Or(ctx.Err(), c.Flush(r.o.Timeout())); err != nil {
 			return err
 		}
 		if b, err = c.BulkInto(b); err != nil {
 			return err
 		}
+		underWay -= p.size
 
-		// An empty piece before the end would make this loop endless.
-		if n := int64(len(b)); n == 0 || n > size-x.sizes[shard] {
-			return fmt.Errorf("the snapshot of shard %d has %d bytes, not %d", shard, x.sizes[shard]+n, size)
+		if n := int64(len(b)); n != p.size {
+			return fmt.Errorf("the snapshot of shard %d has %d bytes, not %d", p.shard, p.at+n, o.Set.Shards[p.shard].Bytes)
 		}
-		if _, err := x.files[shard].WriteAt(b, x.sizes[shard]); err != nil {
+		if _, err := r.boot.files[p.shard].WriteAt(b, p.at); err != nil {
 			return err
 		}
-		x.sizes[shard] += int64(len(b))
-		r.note(func(s *Status) { s.SyncBytes, s.LastIO = s.SyncBytes+int64(len(b)), time.Now() })
+		r.boot.sizes[p.shard] += p.size
+		r.note(func(s *Status) { s.SyncBytes, s.LastIO = s.SyncBytes+p.size, time.Now() })
 	}
 	return nil
 }

@@ -47,8 +47,7 @@ type requestedDigest struct {
 // Freeze answers REPL.FREEZE. It freezes the state at the end of the log and returns the cursors.
 // The caller must then call run, which computes the digest of the keys with the prefix. Afterwards
 // Primary.At returns that digest.
-func (l *Link) Freeze(prefix []byte) (at []log.Cursor, run func(), err error) {
-	p := l.primary
+func (p *Primary) Freeze(prefix []byte) (at []log.Cursor, run func(), err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.views == maxViews {
@@ -194,6 +193,26 @@ func (r *Replica) freeze(c *client.Conn) (*digestRequest, error) {
 		return nil, nil // an error reply: the connection still works
 	}
 	return nil, err
+}
+
+// freezeAside is freeze for a link that pushed frames occupy. It uses a connection of its own.
+func (r *Replica) freezeAside(ctx context.Context) (q *digestRequest) {
+	select {
+	case q = <-r.asks:
+	default:
+		return nil
+	}
+	ctx, disconnect := context.WithCancel(ctx)
+	defer disconnect()
+	c, err := r.dial(ctx)
+	if err == nil {
+		q.at, err = readFrozen(c, r, q.prefix)
+	}
+	if err != nil {
+		q.answer(nil, fmt.Errorf("ERR asking the source: %w", err))
+		return nil
+	}
+	return q
 }
 
 // readFrozen sends REPL.FREEZE and reads the cursors in the reply.

@@ -11,9 +11,10 @@
 //
 // # Protocol
 //
-// The replica asks and the primary answers, over ordinary connections that are authenticated like
-// any client's. So a slow replica delays nobody, and neither side holds more than the frames of one
-// reply. There are two connections: one for frames and one for acknowledgements.
+// A replica uses ordinary connections, which are authenticated like any client's. The log is the
+// only backlog, so a slow replica delays nobody. There are two connections: the link for frames,
+// and one for acknowledgements. A replica asks for each batch of frames only if one side is too old
+// for the section Push.
 //
 //	REPLCONF capa databases
 //	  -> +OK: the replica knows other databases than 0
@@ -65,6 +66,30 @@
 // asks. With EXACT the new primary must have exactly these frames. If the new primary has already
 // been promoted at these cursors, it does nothing.
 //
+// # Push
+//
+// If the replica has announced the capability "push", and Hello.Push agrees, one REPL.PULL begins
+// a sequence of messages. It ends only with an error reply. A message is unsigned varints:
+//
+//	the primary's clock (unix ms); the stamp of the newest acknowledgement; 1 if WAITAOF is in use
+//	the number of parts, and for each
+//	    twice its shard, plus 1 if lineage and first offset follow as in REPL.PULL; otherwise the
+//	    part continues the shard's last one
+//	    the number of its frames, and of their bytes; the raw frames
+//	the tails, and then the consistent point: for each shard that differs from the end of its
+//	    parts, the shard plus 1, and the signed differences of generation and offset; then 0
+//
+// A message travels in chunks. Each is a bulk string with a byte of flags, the sender's steady
+// clock in ms as a varint, and up to 128 KiB, plain or as zstd. An empty chunk is a sign of life.
+// The replica acknowledges on the link, and gets no reply:
+//
+//	REPL.ACK PUSHED applied reached stamp compress full
+//
+// applied counts messages, and opens the window (window.go). reached is 1 if the logs have the last
+// one's point, which is all that WAIT needs. stamp is the replica's clock. compress is 1 if the
+// link is the limit (congestion.go). full has a bit for each shard to leave out. The whole REPL.ACK
+// follows less often, and REPL.FREEZE takes a connection of its own.
+//
 // # Formats
 //
 // A replica gets the bytes of the frames, so it must know their format. A primary therefore keeps
@@ -109,6 +134,9 @@
 //	primary  *4 round, commit point, 1 if a WAIT needs a REPL.ACK at once, parts as in REPL.PULL
 //	node     the number of a round that it has applied: 8 bytes, little endian
 //
+// After Hello.Push the node asks for chunks. A message then has the three numbers and its parts as
+// a pushed one has, and compressBit in the node's number asks for compression.
+//
 // If REPL.HELLO has named the size of the data, the node may send two more such words before a
 // number: the room on its disk for growth, with roomBit, and for deletions (rounds_room.go). An
 // idle primary adds twice its time in unix ms to the third number for such a node: the node then
@@ -121,8 +149,8 @@
 // either.
 //
 // Nodes get frames before their commit, and hold their own replies. All other replicas get only
-// committed frames, because the server holds the replies to their requests. A stream to a Redis
-// replica waits for the commit before each send.
+// committed frames, because the server holds the replies to their requests. A push, and a stream to
+// a Redis replica, wait for the commit before each send.
 //
 // A node's full copy begins with an older snapshot set, so that the node has the feed's window and
 // can continue the archive (offer_node.go).

@@ -54,7 +54,8 @@ type Primary struct {
 	old       oldReaders
 	hadFrames bool // at the start
 
-	pointMu sync.Mutex // held while a consistent point is taken
+	pointMu sync.Mutex    // held while a consistent point is taken
+	saving  [2]sync.Mutex // held while a set is written for a replica, and for a node
 
 	mu      sync.Mutex
 	links   map[string]*Link   // by id
@@ -71,6 +72,8 @@ type Primary struct {
 	waits   map[Goal]*list.List // of *Wait, oldest first; no queue is empty
 	urged   chan struct{}       // closed and replaced when waits gets its first entry
 	awaited atomic.Bool         // waits has an entry; may be read without mu
+
+	durableUntil atomic.Int64 // see wantsDurable; a time since epoch
 
 	dismissed chan struct{} // see Dismiss
 }
@@ -106,15 +109,17 @@ type Link struct {
 
 	files     []vfs.File // of the offered snapshot set
 	readers   []*log.Reader
-	dir       *log.Dir     // the log at the time of HELLO; the readers read it
-	parts     []part       // of the reply that is being built
-	full      bool         // a snapshot set was fetched since HELLO
-	onClose   func()       // may be nil
-	isRedis   bool         // it is a Redis replica
-	inRounds  bool         // its readers stop at the ends of rounds, which split no transaction
-	begun     bool         // frames have been requested
-	knows     Capabilities // of a kevy replica
-	lastPoint []log.Cursor // consistent point in the last reply
+	dir       *log.Dir      // the log at the time of HELLO; the readers read it
+	parts     []part        // of the reply that is being built
+	full      bool          // a snapshot set was fetched since HELLO
+	onClose   func()        // may be nil
+	isRedis   bool          // it is a Redis replica
+	inRounds  bool          // its readers stop at the ends of rounds, which split no transaction
+	begun     bool          // frames have been requested
+	knows     Capabilities  // of a kevy replica
+	lastPoint []log.Cursor  // consistent point in the last reply
+	push      *Push         // the newest one, or nil
+	wake      chan struct{} // ends a wait for frames; nil except in a Push
 
 	closeConn func() // closes the connection
 
@@ -123,7 +128,8 @@ type Link struct {
 	pulls bool      // the last command requested frames, not a full copy, which the replica may process for a long time
 	heard time.Time // when a command last began or ended, on either connection
 	acks  []Ack
-	acked time.Time // time of the last acknowledgement; zero if none
+	point []log.Cursor // the newest that REPL.ACK PUSHED has confirmed, or nil
+	acked time.Time    // time of the last acknowledgement; zero if none
 	// online: a Redis replica has received its copy.
 	online bool
 	// forgotten is the point before which the replica has confirmed that it has no history.
@@ -182,7 +188,7 @@ func (p *Primary) Hello(args [][]byte, remote string, knows Capabilities, closeC
 	// From the lineages and the tails the replica works out where its log and this one part.
 	h := Hello{
 		Format: Format, DataFormat: dataformat.Newest(),
-		Shards: p.eng.Shards(), Seed: dir.HashSeed(), ID: l.history, Tails: tails,
+		Shards: p.eng.Shards(), Seed: dir.HashSeed(), ID: l.history, Tails: tails, Push: knows.Push,
 	}
 	for i := range h.Shards {
 		h.Lineage = append(h.Lineage, dir.Log(i).Lineage())
@@ -230,7 +236,11 @@ func (p *Primary) CloseSilent(limit time.Duration) (gone []string) {
 	p.mu.Lock()
 	var closers []func()
 	for _, l := range p.links {
-		if l.pulls && !l.busy && time.Since(l.heard) > limit {
+		silence := time.Since(l.heard)
+		if l.knows.Push { // so long an idle primary sends nothing to acknowledge
+			silence -= pullWait
+		}
+		if l.pulls && !l.busy && silence > limit {
 			closers, gone = append(closers, l.closeConn), append(gone, l.addr)
 		}
 	}
@@ -327,9 +337,17 @@ func (l *Link) chooseOffer(args [][]byte) (*Offer, error) {
 		return o, nil
 	}
 
-	// The newest set will do, unless so much was written since that the log after it is the larger
-	// part of the copy.
-	if dir, set, ok := l.newestSet(args); ok && !fresh && nearTail(dir, &set) {
+	dir, old, ok := l.newestSet(args)
+	if ok && !fresh && l.cheaperThanNew(dir, &old) {
+		return l.offer(dir, old), nil
+	}
+
+	// Replicas that connect together share a set. A node waits only for other nodes, because the set
+	// for an ordinary replica may need a commit, and so that node.
+	turn := &l.primary.saving[bit(l.knows.Rounds)]
+	turn.Lock()
+	defer turn.Unlock()
+	if dir, set, ok := l.newestSet(args); ok && !fresh && set.ID != old.ID {
 		return l.offer(dir, set), nil
 	}
 
@@ -341,6 +359,9 @@ func (l *Link) chooseOffer(args [][]byte) (*Offer, error) {
 	}
 	for range 2 {
 		if err := save(); err != nil {
+			if dir, set, ok := l.newestSet(args); ok && !fresh && nearTail(dir, &set) { // as on a full disk
+				return l.offer(dir, set), nil
+			}
 			return nil, fmt.Errorf("ERR writing a snapshot for the replica: %w", err)
 		}
 		if dir, set, ok := l.newestSet(args); ok {
@@ -380,7 +401,7 @@ func (l *Link) resumeOffer(args [][]byte) *Offer {
 	return nil
 }
 
-// nearTail reports whether the log after a set is short enough to be sent instead of a new set.
+// nearTail reports whether the log after a set is short enough for a copy to begin with that set.
 func nearTail(dir *log.Dir, set *snapshot.Set) bool {
 	behind := int64(0)
 	for i, c := range set.Cursors() {
@@ -391,6 +412,30 @@ func nearTail(dir *log.Dir, set *snapshot.Set) bool {
 		behind += n
 	}
 	return behind <= max(behindSet, set.Bytes())
+}
+
+// rawBytesAfter estimates the frames after a set as they are sent. BytesFrom counts only whole
+// segments, as they are stored.
+func rawBytesAfter(dir *log.Dir, set *snapshot.Set) (bytes int64) {
+	for i, c := range set.Cursors() {
+		for _, s := range dir.Log(i).SegmentList() {
+			frames := s.RawBytes - log.HeaderBytes
+			if !s.Start.Less(c) {
+				bytes += frames
+			} else if s.Start.Generation == c.Generation && c.Offset < s.End {
+				bytes += frames / int64(s.End-s.Start.Offset) * int64(s.End-c.Offset)
+			}
+		}
+	}
+	return bytes
+}
+
+// cheaperThanNew reports whether a set and the log after it are hardly larger than a new set. That
+// would be about as large as the old one, unless most keys are gone.
+func (l *Link) cheaperThanNew(dir *log.Dir, set *snapshot.Set) bool {
+	const notWorthASet = 256 << 10
+	newSet := min(set.Bytes(), l.primary.eng.UsedBytes())
+	return nearTail(dir, set) && set.Bytes()+rawBytesAfter(dir, set) <= newSet*3/2+notWorthASet
 }
 
 // offer describes a set to the replica. Each lineage ends with the set's generation: later ones

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/longcopy"
@@ -55,24 +56,38 @@ func (l *Link) Pull(ctx context.Context, args [][]byte, w Output) {
 
 // pull gathers the parts of a reply.
 func (l *Link) pull(ctx context.Context, args [][]byte) error {
-	n, err := uints(args)
+	most, wait, at, err := l.parsePull(args)
+	if err == nil {
+		err = l.awaitParts(ctx, most, wait, at)
+	}
 	if err != nil {
 		return err
 	}
 
-	eng := l.primary.eng
-	if len(n) != 2+2*eng.Shards() {
-		return fmt.Errorf("ERR REPL.PULL with %d numbers for %d shards", len(n), eng.Shards())
-	}
+	// Ask after the frames were collected: the replica may not be able to read one of them.
+	return l.mayCopy()
+}
 
-	at := make([]log.Cursor, eng.Shards())
+// parsePull reads the arguments of REPL.PULL, and bounds them.
+func (l *Link) parsePull(args [][]byte) (most int, wait time.Duration, at []log.Cursor, err error) {
+	n, err := uints(args)
+	if err != nil {
+		return 0, 0, nil, err
+	}
+	at = make([]log.Cursor, l.primary.eng.Shards())
+	if len(n) != 2+2*len(at) {
+		return 0, 0, nil, fmt.Errorf("ERR REPL.PULL with %d numbers for %d shards", len(n), len(at))
+	}
 	for i := range at {
 		at[i] = log.Cursor{Generation: n[2+2*i], Offset: n[3+2*i]}
 	}
+	return int(min(n[0], maxReply)), time.Duration(min(n[1], 60_000)) * time.Millisecond, at, nil
+}
 
+// awaitParts gathers about most bytes of the frames after the cursors. Without news it waits.
+func (l *Link) awaitParts(ctx context.Context, most int, wait time.Duration, at []log.Cursor) error {
 	// Readers stay open between requests. Usually they already stand where the replica continues.
-	dir := eng.Dir()
-	if err := l.place(dir, at); err != nil {
+	if err := l.place(l.primary.eng.Dir(), at); err != nil {
 		return err
 	}
 
@@ -82,25 +97,22 @@ func (l *Link) pull(ctx context.Context, args [][]byte) error {
 	}
 	l.begun = true
 
-	limit := time.NewTimer(time.Duration(min(n[1], 60_000)) * time.Millisecond) // bounded
+	limit := time.NewTimer(wait)
 	defer limit.Stop()
 
 	for {
 		// Take the point before collecting frames, so that the reply contains everything before it,
 		// unless the reply is full.
 		point, moved := l.primary.point()
-		size, err := l.collect(int(min(n[0], maxReply)), at)
+		size, err := l.collect(most, at)
 		if err != nil {
 			return err
 		}
 		if size > 0 || len(l.parts) > 0 || l.isNews(point, at) || !l.wait(ctx, limit.C, at, moved) {
 			l.lastPoint = point
-			break
+			return nil
 		}
 	}
-
-	// Ask after the frames were collected: the replica may not be able to read one of them.
-	return l.mayCopy()
 }
 
 // point returns a consistent point: a cursor for each shard. Everything before the cursors is
@@ -183,17 +195,33 @@ func (l *Link) place(dir *log.Dir, at []log.Cursor) error {
 func (l *Link) collect(most int, at []log.Cursor) (size int, err error) {
 	l.parts = l.parts[:0]
 
-	// Every shard gets a share, so that a busy one cannot starve the others.
-	each := max(most/len(l.readers), 16<<10)
+	var busy log.ShardSet
 	for i := range l.readers {
-		if at[i].Generation == 0 {
-			continue
+		if at[i].Generation != 0 {
+			busy.Add(i)
 		}
-		n, err := l.gather(i, at[i].Generation, each)
-		if err != nil {
-			return 0, err
+	}
+
+	// Every shard gets a share, so that a busy one cannot starve the others. Those that have used it
+	// up then divide what the others have left.
+	for first := true; busy != 0 && (first || size < most*3/4); first = false {
+		each := max((most-size)/busy.Len(), 16<<10)
+		for i := range busy.Each() {
+			generation := at[i].Generation
+			for k := 0; !first && k < len(l.parts); k++ {
+				if l.parts[k].shard == i {
+					generation = l.parts[k].gen.Generation
+				}
+			}
+			n, err := l.gather(i, generation, each)
+			if err != nil {
+				return 0, err
+			}
+			size += n
+			if n < each || l.parts[len(l.parts)-1].long != nil {
+				busy &^= log.OneShard(i)
+			}
 		}
-		size += n
 	}
 	return size, nil
 }
@@ -279,7 +307,7 @@ func (l *Link) add(p part) {
 }
 
 // wait waits until a shard has new frames, or moved says that there is a newer consistent point. It
-// returns false if limit fires, ctx ends or the log has failed.
+// returns false if limit or l.wake fires, ctx ends or the log has failed.
 func (l *Link) wait(ctx context.Context, limit <-chan time.Time, at []log.Cursor, moved <-chan struct{}) bool {
 	ready := make(chan struct{}, 1)
 	for i, r := range l.readers {
@@ -296,6 +324,7 @@ func (l *Link) wait(ctx context.Context, limit <-chan time.Time, at []log.Cursor
 		return l.primary.eng.Err() == nil
 	case <-moved:
 		return true
+	case <-l.wake:
 	case <-limit:
 	case <-ctx.Done():
 	}
@@ -369,28 +398,38 @@ func (l *Link) writeParts(w Output) error {
 		w.Int(p.gen.TimeMS)
 		w.Uint(p.offset)
 		w.Uint(p.next)
+		w.Buf = append(strconv.AppendInt(append(w.Buf, '$'), int64(p.size()), 10), "\r\n"...)
 		if err := p.writeFrames(w); err != nil {
 			return err
 		}
-		if cap(p.raw) > maxPiece { // one huge group must not hold memory for good
-			p.raw = nil
-		}
+		w.Buf = append(w.Buf, "\r\n"...)
 	}
 	return nil
 }
 
-// writeFrames writes the frames of a part as one bulk string.
+// size returns the bytes of a part's frames.
+func (p *part) size() int {
+	if p.long == nil {
+		return len(p.raw)
+	}
+	return len(p.raw) + int(p.long.Size())
+}
+
+// writeFrames writes the frames of a part, once.
 func (p *part) writeFrames(w Output) error {
-	if p.long == nil && len(p.raw) < longPart {
-		w.Bulk(p.raw)
+	raw, left := p.raw, p.size()
+	if cap(raw) > maxPiece { // one huge group must not hold memory for good
+		p.raw = nil
+	}
+	if p.long == nil && left < longPart {
+		w.Buf = longcopy.Append(w.Buf, raw)
 		return nil
 	}
-	frames, left := io.Reader(bytes.NewReader(p.raw)), len(p.raw)
-	if p.long != nil {
-		frames, left = io.MultiReader(frames, p.long), left+int(p.long.Size())
-	}
 
-	w.Buf = fmt.Appendf(w.Buf, "$%d\r\n", left)
+	frames := io.Reader(bytes.NewReader(raw))
+	if p.long != nil {
+		frames = io.MultiReader(frames, p.long)
+	}
 	for ; left > 0; left -= streamPiece {
 		if w.Flush != nil {
 			if err := w.Flush(); err != nil {
@@ -403,6 +442,5 @@ func (p *part) writeFrames(w Output) error {
 			return err
 		}
 	}
-	w.Buf = append(w.Buf, "\r\n"...)
 	return nil
 }

@@ -2,13 +2,17 @@
 //
 // # Replicas
 //
-// The primary never blocks a writer for a replica. It needs no buffer and no timer for one, and
-// neither side holds more than a reply or two. While a reply is applied, the next one is on its
+// The primary never blocks a writer for a replica. It keeps no backlog for one, and neither side
+// holds more than a message or two. While a message is applied, the next ones are on their
 // way. The primary reads with pinned log readers up to the visible watermark, and sends whole
 // groups as the bytes that they are (log.Reader.NextRaw). It checks the checksums and the order of
-// groups; the replica decodes the payloads. A request that had to wait for frames waits a moment
+// groups; the replica decodes the payloads. A sender that had to wait for frames waits a moment
 // longer for more of them, unless somebody waits for replicas (pull.go, linger). Otherwise each
-// turn of the writers would cost a reply.
+// turn of the writers would cost a message.
+//
+// Pushed messages go through the connection's event loop. So the link stays a client, which CLIENT
+// KILL and a change of its user end. Each chunk is compressed by itself, so a link keeps no state
+// for zstd.
 //
 // A replica without a link to its primary serves no new replicas (NOMASTERLINK). Its log may have
 // to be rewound, and theirs with it. So a log is rewound once, to the point where the histories

@@ -280,7 +280,7 @@ func (r *RedisReplica) sendCopy(views *engine.Views) error {
 	if err := r.o.Send(head); err != nil {
 		return err
 	}
-	if err := write(sender(r.o.Send)); err != nil {
+	if err := write(redisSender(r.o.Send)); err != nil {
 		return err
 	}
 
@@ -310,11 +310,11 @@ func (n *counter) Write(b []byte) (int, error) {
 	return len(b), n.send([]byte("\n"))
 }
 
-// sender is a writer that sends copies of what is written.
-type sender func(b []byte) error
+// redisSender is a writer that sends copies of what is written.
+type redisSender func(b []byte) error
 
 // Write implements io.Writer.
-func (s sender) Write(b []byte) (int, error) { return len(b), s(slices.Clone(b)) }
+func (s redisSender) Write(b []byte) (int, error) { return len(b), s(slices.Clone(b)) }
 
 // flush sends the gathered commands, and records the positions in the logs after them.
 func (r *RedisReplica) flush() error {

@@ -28,6 +28,8 @@ const (
 	pullBytes = 4 << 20
 	// pieceBytes is how many bytes of a snapshot are requested at a time.
 	pieceBytes = 2 << 20
+	// fetchAhead is how many bytes of a snapshot may be requested and not yet received.
+	fetchAhead = 4 * pieceBytes
 )
 
 // ErrRefused is the class of errors that will happen again at the next attempt: this server cannot
@@ -422,13 +424,13 @@ func (r *Replica) connect(ctx context.Context) error {
 			return err
 		}
 	}
-	err = r.stream(ctx, c, acks)
+	err = r.stream(ctx, c, acks, h)
 
 	// The primary has deleted the next frames from its log: only a full copy helps.
 	if isNoFrames(err) && ctx.Err() == nil {
 		r.o.Logger.Info("replication: the primary no longer has the log since this server's last position", "error", err)
 		if err = r.copyAll(ctx, c, nil); err == nil {
-			err = r.stream(ctx, c, acks)
+			err = r.stream(ctx, c, acks, h)
 		}
 	}
 	return err

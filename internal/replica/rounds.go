@@ -196,7 +196,11 @@ func (r *Rounds) commitLocked() {
 	}
 	r.committed = point
 	r.eng.Commit(point)
-	r.wakeSendersLocked()
+	for _, f := range r.followers {
+		if f.sender != nil && !f.sender.steady.Load() {
+			signal(f.sender.wake)
+		}
+	}
 }
 
 // acknowledged records that a node has a round and all rounds before it. changed is the node's

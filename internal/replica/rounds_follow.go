@@ -53,6 +53,7 @@ type receiver struct {
 	r       *Replica
 	conn    net.Conn
 	in      *client.Conn
+	chunks  *messageReader // nil if the primary sends RESP
 	applier *engine.Applier
 	kick    chan struct{} // makes the link send a REPL.ACK
 
@@ -64,6 +65,8 @@ type receiver struct {
 	tellsRoom bool   // the primary takes reports of room
 	room      room   // as last reported
 	acked     uint64 // the newest round that was acknowledged on this connection
+	compress  bool   // the link is the limit
+	lastWord  uint64 // acked and compress, as they were last sent
 
 	wanted   bool      // a WAIT at the primary needs a REPL.ACK
 	reported time.Time // when the status was last updated; zero if never
@@ -80,7 +83,7 @@ func (r *Replica) followRounds(ctx context.Context, c, acks *client.Conn, h *Hel
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	x := &receiver{r: r, at: r.o.Engine.LogTails(), kick: make(chan struct{}, 1), tellsRoom: h.DataBytes != nil}
-	if err := x.greet(ctx); err != nil {
+	if err := x.greet(ctx, h.Push); err != nil {
 		return err
 	}
 
@@ -108,7 +111,7 @@ func (r *Replica) followRounds(ctx context.Context, c, acks *client.Conn, h *Hel
 
 // greet connects to the primary's cluster port and asks for rounds. The connection closes when ctx
 // ends.
-func (x *receiver) greet(ctx context.Context) (err error) {
+func (x *receiver) greet(ctx context.Context, chunks bool) (err error) {
 	node := x.r.o.Node
 	limited, cancel := context.WithTimeout(ctx, roundsSilence)
 	defer cancel()
@@ -118,8 +121,11 @@ func (x *receiver) greet(ctx context.Context) (err error) {
 	context.AfterFunc(ctx, func() { _ = x.conn.Close() })
 
 	x.in = client.New(x.conn)
+	if chunks {
+		x.chunks = &messageReader{chunkReader: chunkReader{conn: x.in, arrived: x.arrived}}
+	}
 	text, err := json.Marshal(greeting{
-		Term: node.Term, Member: node.Self(), Link: x.r.o.ID, Tails: x.at, TellsRoom: x.tellsRoom,
+		Term: node.Term, Member: node.Self(), Link: x.r.o.ID, Tails: x.at, TellsRoom: x.tellsRoom, Chunks: chunks,
 	})
 	if err == nil {
 		err = x.in.Listen(roundsSilence)
@@ -136,22 +142,43 @@ func (x *receiver) greet(ctx context.Context) (err error) {
 	return err
 }
 
-// receive handles one message. doc.go has its layout.
+// arrived is chunkReader.arrived.
+func (x *receiver) arrived(_ time.Time, compress bool) error {
+	if compress == x.compress {
+		return nil
+	}
+	x.compress = compress
+	return x.acknowledge(x.acked)
+}
+
+// read reads a message, and adds its frames to x.parts. doc.go has the layout. Rounds that have
+// arrived together count as one, so a node with a slow disk does not sync for each.
+func (x *receiver) read() (number, committed, news uint64, err error) {
+	if in := x.chunks; in != nil {
+		for more := true; more; more = number != 0 && in.hasMessage() {
+			number = max(number, in.uint())
+			committed, news = in.uint(), in.uint()
+			x.parts = in.parts(x.at, x.applier.Spare, x.parts)
+		}
+		return number, committed, news, in.err
+	}
+
+	in := reader{c: x.in, err: x.in.Tuple(4)}
+	number = in.uint()
+	committed, news = in.uint(), in.uint()
+	if in.err == nil {
+		x.parts, in.err = readParts(x.in, x.at, x.applier, x.parts)
+	}
+	return number, committed, news, in.err
+}
+
+// receive handles one message.
 func (x *receiver) receive(ctx context.Context) error {
-	if err := x.in.Tuple(4); err != nil {
-		return err
-	}
-	numbers := reader{c: x.in}
-	number, committed := numbers.uint(), numbers.uint()
-	news := numbers.uint()
-	x.wanted = news&1 != 0
-	err := numbers.err
-	if err == nil {
-		x.parts, err = readParts(x.in, x.at, x.applier, x.parts)
-	}
+	number, committed, news, err := x.read()
 	if err != nil {
 		return err
 	}
+	x.wanted = news&1 != 0
 
 	x.commit(committed)
 	if number == 0 {

@@ -22,6 +22,9 @@ const (
 	exhaustedBit = 1 << 62
 )
 
+// compressBit in an acknowledged number asks for compressed chunks.
+const compressBit = 1 << 61
+
 // fullPause is the pause between two connections of a node whose disk is full. The primary reads
 // and sends the same frames for each one.
 const fullPause = time.Second
@@ -39,7 +42,7 @@ type room struct {
 var ample = room{growth: diskbudget.AmpleRoom, removal: diskbudget.AmpleRoom}
 
 // acknowledge tells the primary the newest round that the node has applied, after the node's room
-// if that has changed. Without a new round or another room it sends nothing.
+// if that has changed. Without news it sends nothing.
 func (x *receiver) acknowledge(number uint64) error {
 	var buf [24]byte
 	b, own := buf[:0], x.r.o.Engine.Disk().Room()
@@ -51,11 +54,12 @@ func (x *receiver) acknowledge(number uint64) error {
 		b = binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(b, first), uint64(now.removal))
 		x.room = now
 	}
-	if len(b) == 0 && number == x.acked {
+	word := number | bit(x.compress)*compressBit
+	if len(b) == 0 && word == x.lastWord {
 		return nil
 	}
-	x.acked = number
-	_, err := x.conn.Write(binary.LittleEndian.AppendUint64(b, number))
+	x.acked, x.lastWord = number, word
+	_, err := x.conn.Write(binary.LittleEndian.AppendUint64(b, word))
 	return err
 }
 

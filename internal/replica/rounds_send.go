@@ -8,13 +8,11 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/log"
-	"github.com/kevydb/kevy/resp"
 )
 
 // RoundsService is the name of the service on the cluster port that sends rounds.
@@ -25,6 +23,9 @@ const (
 	roundsSilence = 3 * time.Second
 	// commitDelay is how long the news of a commit waits for the next round, to travel with it.
 	commitDelay = time.Millisecond
+	// While rounds follow each other within steadyGap, the news waits so long. A message of its own
+	// would wake threads on all nodes a second time for each round.
+	steadyGap = 5 * time.Millisecond
 	// A node holds a round in memory until it is whole. So a node that is not awaited gets rounds
 	// only while it lacks less than this, and else catches up with REPL.PULL.
 	farFrames = 200_000
@@ -46,28 +47,29 @@ type greeting struct {
 	// TellsRoom says that the node reports its room, also before its first acknowledgement.
 	// Such a node also takes the primary's time.
 	TellsRoom bool `json:"tells_room,omitzero"`
+	// Chunks asks for messages in chunks. The primary has offered that with Hello.Push.
+	Chunks bool `json:"chunks,omitzero"`
 }
 
 // roundSender sends rounds to one node. It belongs to the goroutine of its connection, except for
-// wake, conn, the atomic fields and what writing guards.
+// wake, conn, the atomic fields and what sender shares.
 type roundSender struct {
+	sender
+
 	rounds *Rounds
 	to     *follower
 	conn   net.Conn
 	wake   chan struct{} // has an element when there may be something to send
-	frames Link          // reads the log; it is not one of Primary.links
-	w      resp.Writer
-
-	writing sync.Mutex // held while a message is written; guards wrote
-	wrote   bool       // a message was written since keepAlive last looked
 
 	tellsTime bool // the node takes the time in the messages of an idle primary
 
-	first    uint64        // the node's log may be ahead of earlier rounds
-	sent     atomic.Uint64 // newest round that was sent
-	previous uint64        // the round that was sent before that one
-	told     uint64        // commit point in the last message
-	asked    atomic.Bool   // a WAIT has begun since the last message
+	first uint64        // the node's log may be ahead of earlier rounds
+	sent  atomic.Uint64 // newest round that was sent
+	told  uint64        // commit point in the last message
+	asked atomic.Bool   // a WAIT has begun since the last message
+
+	sentAt time.Time   // of the newest round
+	steady atomic.Bool // run wakes within steadyGap, so a commit need not wake it
 }
 
 // ServeRounds serves a connection to RoundsService until it fails or the term ends.
@@ -79,10 +81,11 @@ func (p *Primary) ServeRounds(conn net.Conn) {
 	}
 
 	s := &roundSender{rounds: p.rounds.Load(), conn: conn, wake: make(chan struct{}, 1), tellsTime: g.TellsRoom}
+	s.write = s.writeConn
 	defer s.frames.closeReaders()
 	if err := s.admit(&g); err != nil {
 		s.w.Error(err.Error())
-		_ = s.flush() // the connection ends either way
+		_ = s.flush(0) // the connection ends either way
 		return
 	}
 	defer s.leave()
@@ -103,10 +106,14 @@ func (p *Primary) ServeRounds(conn net.Conn) {
 		s.readAcks()
 	}()
 	s.w.OK()
-	if s.flush() == nil {
-		go s.keepAlive(ctx)
-		s.run(ctx)
+	if s.flush(0) != nil {
+		return
 	}
+	if g.Chunks {
+		s.known = make([]shardState, len(g.Tails))
+	}
+	go s.keepAlive(ctx)
+	s.run(ctx)
 }
 
 // admit makes s the sender of the node that has sent g, or returns the error to reply.
@@ -193,11 +200,16 @@ func (s *roundSender) readAcks() {
 	in := bufio.NewReaderSize(s.conn, 64)
 	for {
 		number, changed, err := readAck(in)
+		s.compress.Store(number&compressBit != 0)
+		number &^= compressBit
 		if err != nil || number > s.sent.Load() {
 			return
 		}
+		_, wasBusy := s.window.acknowledge(number, time.Now())
 		s.rounds.acknowledged(s.to, number, changed)
-		signal(s.wake)
+		if wasBusy {
+			signal(s.wake)
+		}
 	}
 }
 
@@ -215,21 +227,34 @@ func (s *roundSender) run(ctx context.Context) {
 		case <-timer.C:
 			due = true
 		}
+		steady := s.steady.Swap(false) // before the commit point is read, so that no commit is missed
 
 		r.mu.Lock()
-		next, committed, acked := r.newest, r.committed, s.to.acked
+		next, committed := r.newest, r.committed
 		slow := !r.awaitsLocked(s.to.member) && r.behindLocked(s.to) > farTime
 		r.mu.Unlock()
 
-		// Two messages are under way at most: one is applied while the next one travels. Later rounds
-		// wait, and then share a message.
+		// Rounds that wait for the window share a message.
+		delay, open := s.window.delay(time.Now())
+		ready := open && next.number >= max(s.first, s.sent.Load()+1)
 		var err error
 		pause := reportTick
 		switch {
 		case slow:
 			return
-		case next.number >= max(s.first, s.sent.Load()+1) && acked >= s.previous:
+		case ready && delay > 0:
+			timer.Reset(delay)
+			continue
+		case ready:
+			if time.Since(s.sentAt) < steadyGap {
+				pause = steadyGap
+				s.steady.Store(true)
+			}
+			s.sentAt = time.Now()
 			err = s.sendRound(next, committed)
+		case steady && committed == s.told && !s.asked.Load():
+			timer.Reset(reportTick) // the round is still under way
+			continue
 		case due || s.asked.Load():
 			if committed == s.told {
 				pause = idleTick
@@ -258,20 +283,23 @@ func (s *roundSender) sendRound(next round, committed uint64) error {
 	for i, reader := range l.readers {
 		reader.MoveEnd(next.ends[i])
 	}
-	for {
+	for size := 0; ; {
 		l.parts = l.parts[:0]
 		whole := true
 		for i, reader := range l.readers {
-			if _, err := l.gather(i, reader.Cursor().Generation, pullBytes); err != nil {
+			n, err := l.gather(i, reader.Cursor().Generation, pullBytes)
+			if err != nil {
 				return err
 			}
+			size += n
 			whole = whole && reader.Cursor() == next.ends[i]
 		}
 		if whole {
 			s.rounds.mu.Lock()
 			s.to.underWay = append(s.to.underWay, next)
 			s.rounds.mu.Unlock()
-			s.previous = s.sent.Swap(next.number)
+			s.sent.Store(next.number)
+			s.window.add(sentMessage{number: next.number, at: time.Now(), bytes: size})
 			return s.send(next.number, committed)
 		}
 		if len(l.parts) == 0 {
@@ -294,15 +322,7 @@ func (s *roundSender) send(number, committed uint64) error {
 		news |= 1
 	}
 	s.told = committed
-
-	// A long message takes several writes, and keepAlive must not come between them.
-	s.writing.Lock()
-	defer s.writing.Unlock()
-	writeHeader(&s.w, number, committed, news)
-	if err := s.frames.writeParts(Output{&s.w, s.flush}); err != nil {
-		return err
-	}
-	return s.flush()
+	return s.sendParts([3]uint64{number, committed, news}, nil)
 }
 
 // completeMS returns the time now if the node has been sent all that the group has written, and 0
@@ -322,51 +342,8 @@ func (s *roundSender) completeMS(committed uint64) int64 {
 	return now
 }
 
-// writeHeader writes what a message has before its parts. doc.go has the layout.
-func writeHeader(w *resp.Writer, number, committed, news uint64) {
-	w.Array(4)
-	w.Uint(number)
-	w.Uint(committed)
-	w.Uint(news)
-}
-
-// keepAlive sends messages while run sends none. Reading one large frame from the log can take
-// longer than the node waits, and the node would then ask for that frame again and again.
-func (s *roundSender) keepAlive(ctx context.Context) {
-	var empty resp.Writer
-	writeHeader(&empty, 0, 0, 0)
-	empty.Array(0)
-
-	tick := time.NewTicker(roundsSilence / 3)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-		s.writing.Lock()
-		if !s.wrote {
-			_ = s.write(empty.Buf) // the next write of run fails too
-		}
-		s.wrote = false
-		s.writing.Unlock()
-	}
-}
-
-// flush writes what s.w has. REQUIRES: s.writing held, once keepAlive runs.
-func (s *roundSender) flush() error {
-	b := s.w.Buf
-	if s.w.Buf = b[:0]; cap(b) > maxPiece {
-		s.w.Buf = nil
-	}
-	s.wrote = true
-	return s.write(b)
-}
-
-// write writes a message. Each piece has its own time limit, so a slow network works.
-// REQUIRES: s.writing held.
-func (s *roundSender) write(b []byte) error {
+// writeConn is sender.write. Each piece has its own time limit, so a slow network works.
+func (s *roundSender) writeConn(b []byte) error {
 	const piece = 256 << 10
 	for len(b) > 0 {
 		if err := s.conn.SetWriteDeadline(time.Now().Add(stalledWrite)); err != nil {

@@ -13,38 +13,67 @@ import (
 	"github.com/kevydb/kevy/log"
 )
 
-// pulled is one reply of REPL.PULL.
+// pulled is one reply of REPL.PULL, or some pushed messages.
 type pulled struct {
-	asked time.Time // when it was requested, by this machine's clock
+	asked time.Time // the primary has read its tails after this time, by this machine's clock
 	nowMS int64
 	tails []log.Cursor
 	point []log.Cursor // the primary's consistent point
 	parts []engine.PrimaryFrames
 	stop  *digestRequest // a request for the state at or shortly after these frames; nil if none
+
+	number       uint64 // of the last pushed message
+	wantsDurable bool   // see Primary.wantsDurable
+}
+
+// frameSource brings the frames of one connection. Each method has its own goroutine.
+type frameSource interface {
+	next(ctx context.Context) (*pulled, error)
+	// applied acknowledges a result of next.
+	applied(reply *pulled) error
+}
+
+// puller is the frameSource for a primary that does not push.
+type puller struct {
+	r       *Replica
+	conn    *client.Conn
+	applier *engine.Applier
+	kick    chan<- struct{}
+	at      []log.Cursor
+	wait    time.Duration // 0 at first, because the first reply shows that the connection works
+}
+
+func (r *Replica) beginPull(c *client.Conn, a *engine.Applier, kick chan<- struct{}) (frameSource, error) {
+	return &puller{r: r, conn: c, applier: a, kick: kick, at: r.o.Engine.LogTails()}, nil
 }
 
 // stream applies the frames after the end of the logs until something fails. While it applies a
-// reply, it already requests the next one.
-func (r *Replica) stream(ctx context.Context, c, acks *client.Conn) error {
+// reply, it already receives the next one.
+func (r *Replica) stream(ctx context.Context, c, acks *client.Conn, h *Hello) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	at := r.o.Engine.LogTails()
 	r.tear()
 
-	// One goroutine pulls frames, so that the network and the applying overlap.
-	a := r.o.Engine.NewApplier()
+	begin := r.beginPull
+	if h.Push {
+		begin = r.beginPush
+	}
+	a, kick := r.o.Engine.NewApplier(), make(chan struct{}, 1)
+	from, err := begin(c, a, kick)
+	if err != nil {
+		return err
+	}
+
+	// One goroutine receives frames, so that the network and the applying overlap.
 	replies := make(chan *pulled, 1)
 	go func() {
 		defer close(replies)
-		// The first pull does not wait, because its reply shows that the connection works.
-		for wait := time.Duration(0); ctx.Err() == nil; wait = pullWait {
-			asked := time.Now()
-			reply, err := r.next(c, at, a, wait)
+		for ctx.Err() == nil {
+			reply, err := from.next(ctx)
 			if err != nil {
 				cancel(err)
 				return
 			}
-			reply.asked = asked
 			select {
 			case replies <- reply:
 			case <-ctx.Done():
@@ -55,7 +84,6 @@ func (r *Replica) stream(ctx context.Context, c, acks *client.Conn) error {
 
 	// A second goroutine acknowledges them on the other connection, so that applying never waits for
 	// the primary.
-	kick := make(chan struct{}, 1)
 	acked := make(chan struct{})
 	go func() {
 		defer close(acked)
@@ -66,14 +94,14 @@ func (r *Replica) stream(ctx context.Context, c, acks *client.Conn) error {
 
 	// This goroutine applies them. Closing the connections ends the other two at once. After NOFRAMES
 	// they stay open, because the caller continues on them with a full copy.
-	err := r.applyAll(ctx, a, replies, kick)
+	err = r.applyAll(ctx, a, replies, from)
 	cancel(err)
 	if ctx.Err() != nil && !isNoFrames(context.Cause(ctx)) {
 		c.Close()
 		acks.Close()
 	}
 
-	// Every request for a digest must get its answer. When the puller has ended, c can be used again.
+	// Every request for a digest must get its answer. Once the receiver has ended, c is free again.
 	for reply := range replies {
 		reply.drop(err)
 	}
@@ -83,7 +111,7 @@ func (r *Replica) stream(ctx context.Context, c, acks *client.Conn) error {
 }
 
 // applyAll applies replies as they arrive.
-func (r *Replica) applyAll(ctx context.Context, a *engine.Applier, replies <-chan *pulled, kick chan<- struct{}) error {
+func (r *Replica) applyAll(ctx context.Context, a *engine.Applier, replies <-chan *pulled, from frameSource) error {
 	begun, counted := false, uint64(0)
 	var points pendingPoints
 	var goal []log.Cursor // of a node that catches up
@@ -112,10 +140,11 @@ func (r *Replica) applyAll(ctx context.Context, a *engine.Applier, replies <-cha
 			return fmt.Errorf("recording the primary's point: %w", err)
 		}
 
-		// One pending kick is enough: an acknowledgement reads the logs as they are then.
 		r.progress(reply, a.Frames()-counted, !begun)
 		begun, counted = true, a.Frames()
-		signal(kick)
+		if err := from.applied(reply); err != nil {
+			return err
+		}
 
 		if r.o.Node != nil {
 			if goal == nil {
@@ -204,23 +233,43 @@ func (p *pulled) drop(err error) {
 	}
 }
 
-// next requests frames. If somebody wants a digest, it first requests the cursors for it.
-func (r *Replica) next(c *client.Conn, at []log.Cursor, a *engine.Applier, wait time.Duration) (*pulled, error) {
-	q, err := r.freeze(c)
+// next implements frameSource. If somebody wants a digest, it first requests the cursors for it.
+func (p *puller) next(context.Context) (*pulled, error) {
+	asked := time.Now()
+	q, err := p.r.freeze(p.conn)
 	if err != nil {
 		return nil, err
 	}
 	if q != nil { // the state may already be at these cursors, and somebody waits for the answer
-		wait = 0
+		p.wait = 0
 	}
-	reply, err := r.pull(c, at, a, wait)
+	reply, err := p.r.pull(p.conn, p.at, p.applier, p.wait)
 	if err != nil {
 		reply = &pulled{stop: q}
 		reply.drop(err)
 		return nil, err
 	}
-	reply.stop = q
+	reply.stop, reply.asked = q, asked
+	p.wait = pullWait
 	return reply, nil
+}
+
+// applied implements frameSource. One pending kick is enough: an acknowledgement reads the logs as
+// they are then.
+func (p *puller) applied(*pulled) error {
+	signal(p.kick)
+	return nil
+}
+
+// sendPull sends REPL.PULL.
+func (r *Replica) sendPull(c *client.Conn, at []log.Cursor, wait time.Duration) error {
+	args := [][]byte{
+		[]byte("REPL.PULL"), strconv.AppendInt(nil, pullBytes, 10), strconv.AppendInt(nil, wait.Milliseconds(), 10),
+	}
+	for _, cur := range at {
+		args = append(args, strconv.AppendUint(nil, cur.Generation, 10), strconv.AppendUint(nil, cur.Offset, 10))
+	}
+	return c.Send(wait+r.o.Timeout(), args...)
 }
 
 // pull requests the frames after the cursors in at, and moves these cursors. It leaves out shards
@@ -234,14 +283,7 @@ func (r *Replica) pull(c *client.Conn, at []log.Cursor, a *engine.Applier, wait 
 			ask[i], wait = log.Cursor{}, min(wait, fullWait)
 		}
 	}
-
-	args := [][]byte{
-		[]byte("REPL.PULL"), strconv.AppendInt(nil, pullBytes, 10), strconv.AppendInt(nil, wait.Milliseconds(), 10),
-	}
-	for _, cur := range ask {
-		args = append(args, strconv.AppendUint(nil, cur.Generation, 10), strconv.AppendUint(nil, cur.Offset, 10))
-	}
-	if err := c.Send(wait+r.o.Timeout(), args...); err != nil {
+	if err := r.sendPull(c, ask, wait); err != nil {
 		return nil, err
 	}
 
@@ -311,11 +353,7 @@ func readPart(c *client.Conn, shards int, raw []byte) (p engine.PrimaryFrames, n
 	}
 	r := reader{c: c}
 	shard := r.uint()
-	p.Generation = log.Lineage{
-		// The Applier checks the lineage against the log.
-		Generation: r.uint(), Cause: log.Cause(r.uint()), Parent: r.uint(), ParentOffset: r.uint(),
-		TimeMS: int64(r.uint()),
-	}
+	p.Generation = readLineage(r.uint)
 	p.Offset, next = r.uint(), r.uint()
 	if r.err != nil {
 		return p, 0, r.err

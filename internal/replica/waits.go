@@ -38,6 +38,10 @@ func (p *Primary) BeginWait(
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
+	if goal.Durable {
+		p.durableUntil.Store(int64(time.Since(epoch) + time.Minute))
+	}
+
 	// The tails are read under the mutex, which gives the queue its order.
 	w := &Wait{primary: p, goal: goal, to: p.Tails(), done: done}
 	if n := p.reachedLocked(w.to, goal.Durable); n >= goal.Replicas || dismissed != p.dismissed {
@@ -62,6 +66,10 @@ func (p *Primary) BeginWait(
 	}
 	return w
 }
+
+// wantsDurable reports whether clients have used WAITAOF lately. Their next one may follow any
+// message, so replicas should say at once what they have synced.
+func (p *Primary) wantsDurable() bool { return int64(time.Since(epoch)) < p.durableUntil.Load() }
 
 // urgeLocked makes the replicas acknowledge at once, as long as somebody waits. Replies to
 // REPL.PULL stop lingering for more frames, and nodes that get rounds are asked. REQUIRES: p.mu.

@@ -24,10 +24,14 @@ const Format = 2
 // CapaRounds is the capability of a replica that is a node of the primary's replica group.
 const CapaRounds = "rounds"
 
+// capaPush is the capability of a replica that takes frames without asking for each reply.
+const capaPush = "push"
+
 // Capabilities says what a kevy replica has announced with REPLCONF before REPL.HELLO.
 type Capabilities struct {
 	Features dataformat.Features // that it reads
 	Rounds   bool
+	Push     bool
 	Wish     int // the newest data format that it wants; 0: any that it reads
 }
 
@@ -36,6 +40,7 @@ func (c *Capabilities) Add(name string) {
 	name = ascii.Lower(name)
 	c.Features |= dataformat.Named(name)
 	c.Rounds = c.Rounds || name == CapaRounds
+	c.Push = c.Push || name == capaPush
 	c.Wish = cmp.Or(parseWish(name), c.Wish)
 }
 
@@ -53,6 +58,8 @@ type Hello struct {
 	// DataBytes is the most that a snapshot set of its keys takes now. It is nil for a primary that
 	// takes no reports of room.
 	DataBytes *int64 `json:"data_bytes,omitzero"`
+	// Push says that REPL.PULL begins a push, and that rounds can come in chunks.
+	Push bool `json:"push,omitzero"`
 }
 
 // Offer describes a snapshot set that a replica can fetch, and what the replica must know to

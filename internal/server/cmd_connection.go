@@ -84,6 +84,7 @@ func (srv *Server) defaultProto() int { return int(srv.config().DefaultRESP) }
 func resetCommand(s *session, _ [][]byte) {
 	s.discard()
 	s.stopMessages()
+	s.signsOfLife.on = false
 	s.noTouch, s.noEvict, s.readsReplica, s.db = false, false, false, 0
 	s.setReplyMode(replyOn)
 	s.conn.W.Proto = s.srv.defaultProto()
@@ -156,6 +157,9 @@ func helloCommand(s *session, args [][]byte) {
 	}
 	if h.Proto != 0 {
 		s.w.Proto = h.Proto
+	}
+	if h.KeepAlive && !s.multi.running {
+		s.beginKeepAlive()
 	}
 	s.writeHello()
 }

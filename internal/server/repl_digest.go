@@ -100,8 +100,8 @@ func (s *session) parkDigest(get func(context.Context) (replica.Digest, error)) 
 // replFreezeCommand is REPL.FREEZE. The digest is computed after the reply.
 func replFreezeCommand(s *session, args [][]byte) {
 	args = longcopy.CloneArgs(args)
-	s.onLink(func(w *resp.Writer, k *replica.Link) {
-		at, run, err := k.Freeze(args[1])
+	s.parkRun(func(w *resp.Writer) {
+		at, run, err := s.srv.role.Replicas().Freeze(args[1])
 		if err != nil {
 			w.Error(errorReply(err))
 			return

@@ -24,8 +24,13 @@ func replFetchCommand(s *session, args [][]byte) {
 	s.onLink(func(w *resp.Writer, k *replica.Link) { replyDocument(w)(k.Fetch(args[1:])) })
 }
 
-// replAckCommand is REPL.ACK. It comes on the replica's second connection, which has no link.
+// replAckCommand is REPL.ACK. It comes on the replica's second connection, which has no link. Only
+// the acknowledgement of a pushed message comes on the link.
 func replAckCommand(s *session, args [][]byte) {
+	if s.link != nil && string(args[1]) == replica.PushedWord {
+		s.ackPushed(args[2:])
+		return
+	}
 	reply, err := s.srv.role.Replicas().AnswerAck(args)
 	if err != nil {
 		s.w.Error(err.Error())
@@ -116,6 +121,11 @@ func replPullCommand(s *session, args [][]byte) {
 	k := s.link
 	if k == nil {
 		s.w.Error(msgNoLink)
+		return
+	}
+	s.signsOfLife.on = false // a line feed must not come between the pieces of a reply
+	if k.Pushes() {
+		s.beginPush(args)
 		return
 	}
 	args = longcopy.CloneArgs(args)

@@ -74,6 +74,7 @@ type session struct {
 	link         *replica.Link // the link to a kevy or Redis replica, nil for other clients
 	redisReplica redisReplica  // what a Redis replica has said about itself
 	replica      bool          // one of a replica's connections
+	signsOfLife  signsOfLife
 
 	patience    pause.Patience // with an outage of the replica group
 	administers atomic.Bool    // a command reads or changes the record of the replica group

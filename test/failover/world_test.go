@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/testkit/far"
 	"github.com/kevydb/kevy/internal/testkit/faults"
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/machine"
@@ -66,6 +67,7 @@ func newWorld(t testing.TB, s setup) *world {
 	}
 	must(t, err)
 	t.Cleanup(net.Close)
+	net.Distance(far.SuiteRTT(t), hosts[:3]...)
 	for _, h := range hosts {
 		must(t, h.SetMTU(32<<10))
 	}

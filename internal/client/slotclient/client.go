@@ -20,7 +20,7 @@ import (
 
 const (
 	askLimit   = 10 * time.Second // for a reply about the server itself
-	batchLimit = 5 * time.Minute  // for the replies to a batch, which may have large values
+	batchLimit = 5 * time.Minute  // of silence before a reply of a batch, which may have large values
 	maxHops    = 16               // redirects of one job
 	hopPause   = 20 * time.Millisecond
 )

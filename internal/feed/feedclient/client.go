@@ -25,7 +25,7 @@ import (
 	"github.com/kevydb/kevy/log"
 )
 
-// ReplyLimit is how long a server may take to reply, in addition to the time it was asked to wait.
+// ReplyLimit is how long a server may be silent, in addition to the time it was asked to wait.
 const ReplyLimit = 30 * time.Second
 
 var (

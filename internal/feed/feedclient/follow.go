@@ -53,11 +53,7 @@ func (s *Client) FollowAhead(ctx context.Context, req *feed.FollowRequest, r *Re
 func (s *Client) receiveAhead(ctx context.Context, read func(c *client.Conn) error) error {
 	s.ahead = ""
 	defer context.AfterFunc(ctx, s.conn.Close)()
-	err := s.conn.Flush(ReplyLimit) // only renews the time limit
-	if err == nil {
-		err = read(s.conn)
-	}
-	return s.outcome(ctx, err)
+	return s.outcome(ctx, read(s.conn))
 }
 
 func (s *Client) follow(ctx context.Context, req *feed.FollowRequest, read func(c *client.Conn) error) error {

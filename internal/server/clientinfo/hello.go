@@ -22,10 +22,11 @@ type Hello struct {
 	User, Password []byte
 	Auth, Named    bool
 	Name           []byte
+	KeepAlive      bool
 }
 
-// ParseHello reads HELLO [version [AUTH user password] [SETNAME name]]. It only parses, so that an
-// error in a later option leaves the connection as it was. The result aliases args.
+// ParseHello reads HELLO [version [AUTH user password] [SETNAME name] [KEEPALIVE]]. It only parses,
+// so that an error in a later option leaves the connection as it was. The result aliases args.
 func ParseHello(args [][]byte) (h Hello, bad string) {
 	// Options are allowed only after a version. Clients fall back to RESP2 on the code NOPROTO.
 	if len(args) >= 2 {
@@ -51,6 +52,8 @@ func ParseHello(args [][]byte) (h Hello, bad string) {
 			}
 			h.Named, h.Name = true, args[i+1]
 			i++
+		case ascii.EqualFold(args[i], "keepalive"):
+			h.KeepAlive = true
 		default:
 			return h, "ERR Syntax error in HELLO option '" + string(args[i]) + "'"
 		}

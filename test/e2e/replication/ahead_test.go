@@ -152,7 +152,7 @@ func TestAheadOnAShard(t *testing.T) {
 	}
 	defer conn.Close()
 	conn.Timeout = patience
-	for i := range 100 {
+	for i := range 200 {
 		if err := acked.write(conn, 0, strconv.Itoa(i), 64<<10); err != nil || acked.count() != i+1 {
 			t.Fatalf("%d writes acknowledged, %v", acked.count(), err)
 		}
@@ -165,7 +165,7 @@ func TestAheadOnAShard(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	p.Allow(4 << 20) // of 6.4 MB
+	p.Allow(8 << 20) // of 13 MB: what is under way, and one full message
 	end := a.feedInfo(1).Off
 	wait.NoComplaint(t, "b does not come to the end of shard 1", func() string {
 		if off := b.feedInfo(1).Off; off != end {

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/testkit/far"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
@@ -29,7 +30,8 @@ type node struct {
 	host   proc.Host
 	port   int
 	flags  []string
-	source *node // that it follows, also when it is started again; nil: none
+	far    *far.Proxy // see portForReplicas
+	source *node      // that it follows, also when it is started again; nil: none
 	*proc.Server
 	wire.Client
 }
@@ -100,8 +102,21 @@ func withClient(n *node) *node {
 
 func (n *node) follow(of *node) {
 	n.t.Helper()
-	n.Do("REPLICAOF", of.host.IP(), strconv.Itoa(of.port))
+	n.Do("REPLICAOF", of.host.IP(), strconv.Itoa(of.portForReplicas()))
 	n.source = of
+}
+
+// portForReplicas returns the node's port, or under TESTKIT_RTT that of a proxy. Sentinel and
+// FAILOVER still name the node's own port.
+func (n *node) portForReplicas() int {
+	rtt := far.SuiteRTT(n.t)
+	if rtt == 0 || n.host != proc.Loopback {
+		return n.port
+	}
+	if n.far == nil {
+		n.far = far.New(n.t, "127.0.0.1:"+strconv.Itoa(n.port), far.Link{RTT: rtt})
+	}
+	return n.far.Port
 }
 
 func (n *node) promote() {

@@ -193,7 +193,8 @@ func dieAlone(t *testing.T, nodes []*node, n *node, key string) {
 			defer func() { _ = other.Thaw() }()
 		}
 	}
-	for i := range 20 { // a replica may have asked, and is answered with the first ones
+	n.Do("CLIENT", "KILL", "TYPE", "replica") // or a frozen one finds the writes in its socket
+	for i := range 20 {
 		n.Do("MSET", "last", strconv.Itoa(i), "too", "1", "three", "2")
 		time.Sleep(10 * time.Millisecond)
 	}
@@ -246,7 +247,8 @@ func (n *node) kept() int {
 func (n *node) followed(t *testing.T, of *node) {
 	t.Helper()
 	wait.NoComplaint(t, n.name+" does not follow "+of.name, func() string {
-		if port, link := n.Info("master_port"), n.Info("master_link_status"); port != strconv.Itoa(of.port) || link != "up" {
+		port, link := n.Info("master_port"), n.Info("master_link_status")
+		if (port != strconv.Itoa(of.port) && port != strconv.Itoa(of.portForReplicas())) || link != "up" {
 			return fmt.Sprintf("port %q, link %q: %s", port, link, n.Info("repl_error"))
 		}
 		return ""

@@ -46,9 +46,9 @@ func TestPromotedIsBehind(t *testing.T) {
 	if err := b.Freeze(); err != nil {
 		t.Fatal(err)
 	}
+	a.Do("CLIENT", "KILL", "TYPE", "replica") // or the frozen one finds the writes in its socket
 	for i := range 100 {
 		a.Do("MSET", "x", "late", "y", "late", "late"+strconv.Itoa(i), "1", "z", "late")
-		a.Do("WAIT", "1", "1000") // so they are not all in one reply
 	}
 	same(t, a, c)
 	_ = a.Kill()
@@ -143,12 +143,14 @@ func TestSourceWithoutLink(t *testing.T) {
 		}
 	}
 	freeze(c)
+	a.Do("CLIENT", "KILL", "TYPE", "replica") // or the frozen one finds the writes in its socket
 	for i := range 20 {
 		a.Do("MSET", "x", strconv.Itoa(i), "y", "b has it")
 		a.Do("WAIT", "1", "1000")
 	}
 	same(t, a, b)
 	freeze(b)
+	a.Do("CLIENT", "KILL", "TYPE", "replica")
 	for i := range 20 {
 		a.Do("MSET", "x", strconv.Itoa(i), "y", "nobody has it")
 	}
