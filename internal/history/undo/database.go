@@ -165,15 +165,15 @@ func (d *database) replace(effects []effect.Effect, c rules.Change, track bool) 
 	return err
 }
 
-// formerKeys yields the keys in Former in key order, up to groupKeys at a time. REQUIRES: the
+// formerKeys yields the keys in Former in key order, up to most at a time. REQUIRES: the
 // replay has passed the last matching frame, so that no frame changes former.
-func (d *database) formerKeys() iter.Seq[[]state.Entry] {
+func (d *database) formerKeys(most int) iter.Seq[[]state.Entry] {
 	return func(yield func([]state.Entry) bool) {
 		var entries []state.Entry
 		more := true
 		d.Former.AscendFrom(nil, func(entry state.Entry) bool {
 			entries = append(entries, entry)
-			if len(entries) == groupKeys {
+			if len(entries) == most {
 				more, entries = yield(entries), entries[:0]
 			}
 			return more

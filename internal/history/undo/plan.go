@@ -48,18 +48,25 @@ func (k *keyPlan) expire(now int64) error {
 }
 
 // plansOf yields plans for the keys of a database that have a timeline and are due, in key order
-// and up to groupKeys at a time. Each step ends the life of all earlier plans.
-func (p *replay) plansOf(d *database, due func(key []byte) bool) iter.Seq[[]*keyPlan] {
+// and up to most at a time. Each step ends the life of all earlier plans.
+func (p *replay) plansOf(d *database, most int, due func(key []byte) bool) iter.Seq[[]*keyPlan] {
 	return func(yield func([]*keyPlan) bool) {
 		var plans []*keyPlan
 		for from := []byte(nil); ; plans = plans[:0] {
 			p.memory.Reset()
 			p.plans.Reset()
+			size := 0
 			d.timelines.ascend(from, func(key []byte) bool {
 				if due(key) {
 					plans = append(plans, keyRef{p, d, p.memory.Bytes.Clone(key)}.newPlan())
 				}
-				return len(plans) < groupKeys
+				if most > groupKeys { // the plans of a step keep copies of their values
+					size += len(d.timelines.packed(key))
+					if former := rules.Lookup(d.Former, key); former.Exists {
+						size += d.Former.Size(former.Entry)
+					}
+				}
+				return len(plans) < groupKeys || (len(plans) < most && size < most/groupKeys*remoteGroupBytes)
 			})
 			if len(plans) == 0 || !yield(plans) {
 				return

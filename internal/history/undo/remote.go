@@ -28,6 +28,12 @@ type Remote interface {
 	WatchStreams(keys []RemoteKey) error
 	// Commit writes the group as a whole. It returns ErrChanged if a key has changed since Watch.
 	Commit(writes []RemoteWrite) error
+	// Lanes returns how many groups should be under way at once.
+	Lanes() int
+	// WatchEach and CommitEach are Watch and Commit for several groups, which succeed or fail one by
+	// one. A group may have no writes.
+	WatchEach(groups [][]RemoteKey) error
+	CommitEach(groups [][]RemoteWrite) []error
 	// Close disconnects.
 	Close()
 }
@@ -37,6 +43,12 @@ var ErrChanged = errors.New("a watched key has changed")
 
 // ErrUnwatched says that a Remote has refused WatchStreams. Such streams count as busy.
 var ErrUnwatched = errors.New("kevy can't watch the consumer groups of a stream")
+
+// ErrUncounted says that a Remote has refused a write with a Delta. Such a counter counts as busy.
+var ErrUncounted = errors.New("kevy can't add to a counter while others change it")
+
+// ErrAlone says that a Remote has written nothing of a group, and takes it only by Commit.
+var ErrAlone = errors.New("the group must be written alone")
 
 // RemoteKey names a key of a Remote.
 type RemoteKey struct {
@@ -50,6 +62,8 @@ type RemoteWrite struct {
 	Found   rules.Key // what the effects apply to
 	Effects []effect.Effect
 	Record  [][]byte // its pieces; see rules.Plan.Writes
+	// Delta takes the place of Effects for a key that is not watched.
+	Delta *rules.Delta
 }
 
 // WriteTo has the options of a request whose undo is written into a Remote.

@@ -1,6 +1,7 @@
 package undo
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"slices"
@@ -29,12 +30,17 @@ type remoteWriter struct {
 	patience  time.Duration // with the next unit that fails alone
 	writes    []RemoteWrite // of the open group
 	whyBusy   string        // for the report, about the unit that is given up
+
+	watchAttempts int // of a unit, before its counters are left unwatched
+	counters      []counter
+	back          []rules.Key // the deleted keys that the present step has restored
 }
 
 // remoteGroup is some units that are tried together.
 type remoteGroup struct {
 	units int
 	keys  []keyRef
+	plans []*keyPlan   // of the keys, unless they were only deleted
 	plan  func() error // fills remoteWriter.writes; it is called for each attempt
 
 	// One of these ends the group.
@@ -45,10 +51,14 @@ type remoteGroup struct {
 
 // writeRemote takes the matching changes back in the Remote.
 func (w *writer) writeRemote() error {
-	rw := &remoteWriter{writer: w, mostUnits: groupKeys, patience: busyPatience}
+	rw := &remoteWriter{writer: w, mostUnits: groupKeys, patience: busyPatience, watchAttempts: leastAttempts}
 	if err := writeUnits(rw, segmentsOf(w.transactions), rw.transactionGroup); err != nil {
 		return err
 	}
+	if err := rw.forgetDone(); err != nil {
+		return err
+	}
+	w.forgetsLater = true // waves end their keys out of order
 	if err := w.writeRounds(rw); err != nil {
 		return err
 	}
@@ -57,14 +67,30 @@ func (w *writer) writeRemote() error {
 
 // restoreDeleted implements destination.
 func (w *remoteWriter) restoreDeleted(p *replay, d *database, entries []state.Entry) error {
-	return writeUnits(w, entries, func(rest []state.Entry) (*remoteGroup, error) {
+	w.back = w.back[:0]
+	err := writeWaves(w, entries, func(rest []state.Entry) (*remoteGroup, error) {
 		return w.deletedGroup(p, d, rest), nil
 	})
+	slices.SortFunc(w.back, func(a, b rules.Key) int { return bytes.Compare(a.Entry.Key(), b.Entry.Key()) })
+	for _, former := range w.back {
+		err = cmp.Or(err, d.markRestored(former))
+	}
+	return err
 }
 
 // takeBackKeys implements destination.
 func (w *remoteWriter) takeBackKeys(_ *replay, plans []*keyPlan) error {
-	return writeUnits(w, plans, w.keyGroup)
+	return cmp.Or(writeWaves(w, plans, w.keyGroup), w.forgetDone())
+}
+
+// forgetDone ends the tracking of the keys that are done, in their order.
+func (w *remoteWriter) forgetDone() (err error) {
+	slices.SortFunc(w.done, func(a, b keyRef) int { return bytes.Compare(a.key, b.key) })
+	for _, k := range w.done {
+		err = cmp.Or(err, k.d.forget(k.key))
+	}
+	w.done = w.done[:0]
+	return err
 }
 
 // writeUnits writes units in their order. open makes a group of the first ones that it gets, at
@@ -79,14 +105,14 @@ func writeUnits[U any](w *remoteWriter, units []U, open func([]U) (*remoteGroup,
 		case err == nil:
 			units = units[g.units:]
 			w.mostUnits = min(2*w.mostUnits, groupKeys)
-			err = g.written()
+			err = w.written(g)
 		case !isBusy(err):
 			return err
 		case g.units == 1:
 			units = units[1:]
 			w.patience -= w.patience / 8
 			w.whyBusy = "other clients keep changing this key, or a key of the same transaction"
-			if errors.Is(err, ErrUnwatched) {
+			if !errors.Is(err, ErrChanged) {
 				w.whyBusy = err.Error()
 			}
 			err = g.busy()
@@ -105,14 +131,43 @@ func writeUnits[U any](w *remoteWriter, units []U, open func([]U) (*remoteGroup,
 
 // try makes one attempt to write a group, or several if the group can't be divided.
 func (w *remoteWriter) try(g *remoteGroup) error {
-	began := time.Now()
-	for attempts := 1; ; attempts++ {
+	var uncounted error // the attempts go on with WATCH, which may still find a quiet moment
+	for attempts, began := 1, time.Now(); ; attempts++ {
+		if attempts > w.watchAttempts && uncounted == nil {
+			w.findCounters(g)
+		}
 		err := w.attempt(g)
-		exhausted := attempts >= leastAttempts && time.Since(began) > w.patience
-		if !errors.Is(err, ErrChanged) || g.units > 1 || exhausted {
+		if err == nil {
+			return nil
+		}
+		w.counters = nil
+
+		if errors.Is(err, ErrUncounted) {
+			uncounted = err
+		} else if !errors.Is(err, ErrChanged) || g.units > 1 {
 			return err
 		}
+		if attempts >= leastAttempts+w.watchAttempts && time.Since(began) > w.patience {
+			return cmp.Or(uncounted, err)
+		}
 	}
+}
+
+func (g *remoteGroup) remoteKeys() []RemoteKey {
+	keys := make([]RemoteKey, len(g.keys))
+	for i, k := range g.keys {
+		keys[i] = RemoteKey{k.d.number, k.key}
+	}
+	return keys
+}
+
+func (g *remoteGroup) replays() (replays []*replay) {
+	for _, k := range g.keys {
+		if !slices.Contains(replays, k.p) {
+			replays = append(replays, k.p)
+		}
+	}
+	return replays
 }
 
 // attempt watches the keys of a group, brings its plans up to date, and commits them.
@@ -120,12 +175,11 @@ func (w *remoteWriter) attempt(g *remoteGroup) error {
 	if len(g.keys) == 0 {
 		return nil
 	}
-	var replays []*replay
-	watched := make([]RemoteKey, len(g.keys))
+	keys, replays := g.remoteKeys(), g.replays()
+	var watched []RemoteKey
 	for i, k := range g.keys {
-		watched[i] = RemoteKey{k.d.number, k.key}
-		if !slices.Contains(replays, k.p) {
-			replays = append(replays, k.p)
+		if w.counterOf(k) == nil {
+			watched = append(watched, keys[i])
 		}
 	}
 	if err := w.remote.Watch(watched); err != nil {
@@ -138,7 +192,19 @@ func (w *remoteWriter) attempt(g *remoteGroup) error {
 	if unwatched != nil && !isBusy(unwatched) {
 		return unwatched
 	}
-	for _, p := range replays {
+
+	if err := w.planWatched(g, keys); err != nil || len(w.writes) == 0 {
+		return err
+	}
+	if unwatched != nil {
+		return unwatched // only now: a stream that is not written may be as busy as it likes
+	}
+	return w.remote.Commit(w.writes)
+}
+
+// planWatched fills w.writes for a group whose keys were watched under the given names.
+func (w *remoteWriter) planWatched(g *remoteGroup, watched []RemoteKey) error {
+	for _, p := range g.replays() {
 		if err := p.permit(); err != nil {
 			return err
 		}
@@ -151,24 +217,22 @@ func (w *remoteWriter) attempt(g *remoteGroup) error {
 		}
 	}
 	w.writes = w.writes[:0]
-	if err := g.plan(); err != nil || len(w.writes) == 0 {
-		return err
-	}
-	if unwatched != nil {
-		return unwatched // only now: a stream that is not written may be as busy as it likes
-	}
-	return w.remote.Commit(w.writes)
+	return g.plan()
 }
 
 // isBusy reports whether an error concerns only some keys of a group, so that the undo can go on.
-func isBusy(err error) bool { return errors.Is(err, ErrChanged) || errors.Is(err, ErrUnwatched) }
+func isBusy(err error) bool {
+	return errors.Is(err, ErrChanged) || errors.Is(err, ErrUnwatched) || errors.Is(err, ErrUncounted)
+}
+
+func (k keyRef) isStream() bool { return rules.Lookup(k.d.Logged, k.key).Type() == state.TypeStream }
 
 // watchStreams watches the consumer groups of those keys that are streams. It returns ErrChanged if
 // one has changed meanwhile, because the plan may then see another state than the Remote has noted.
 func (w *remoteWriter) watchStreams(keys []keyRef, replays []*replay) error {
 	var streams []RemoteKey
 	for _, k := range keys {
-		if rules.Lookup(k.d.Logged, k.key).Type() == state.TypeStream {
+		if k.isStream() {
 			streams = append(streams, RemoteKey{k.d.number, k.key})
 		}
 	}
@@ -222,15 +286,15 @@ func (w *remoteWriter) deletedGroup(p *replay, d *database, entries []state.Entr
 		}
 		return err
 	}
-	g.written = func() (err error) {
+	g.written = func() error {
 		for _, former := range done {
 			if !rules.Passed(former.TTL(), w.now()) {
 				w.report.addRestored(d.number, former)
 			}
-			err = cmp.Or(err, d.markRestored(former))
 		}
+		w.back = append(w.back, done...)
 		w.advance(int64(len(done)))
-		return err
+		return nil
 	}
 	g.busy = func() error { return d.openTimeline(entries[0].Key()) }
 	return g
@@ -258,6 +322,7 @@ func (w *remoteWriter) keyGroup(plans []*keyPlan) (*remoteGroup, error) {
 		size += max(k.Growth(), 0)
 	}
 	plans = plans[:g.units]
+	g.plans = plans
 
 	g.plan = func() error {
 		return w.planKeys(plans, func() error {
@@ -283,8 +348,15 @@ func (w *remoteWriter) planKeys(plans []*keyPlan, decide func() error) error {
 		return err
 	}
 	for _, k := range plans {
+		var delta *rules.Delta
+		if c := w.counterOf(k.keyRef); c != nil {
+			if delta = k.Delta(); delta == nil {
+				return ErrChanged // it is no counter any more, so it has to be watched
+			}
+			c.delta = delta
+		}
 		if effects, record := k.Writes(true); len(effects) > 0 {
-			w.writes = append(w.writes, RemoteWrite{RemoteKey{k.d.number, k.key}, k.Found(), effects, record})
+			w.writes = append(w.writes, RemoteWrite{RemoteKey{k.d.number, k.key}, k.Found(), effects, record, delta})
 		}
 	}
 	return nil
@@ -292,16 +364,17 @@ func (w *remoteWriter) planKeys(plans []*keyPlan, decide func() error) error {
 
 // giveUp reports a key as busy, and ends its tracking. A later undo finds its changes still open.
 func (w *remoteWriter) giveUp(k keyRef) error {
+	w.addConflict(k, CauseBusy, w.whyBusy)
+	w.advance(1)
+	return w.forget(k)
+}
+
+func (w *remoteWriter) addConflict(k keyRef, cause Cause, detail string) {
 	w.report.Conflicts++
 	w.report.prefixOf(k.key).Conflicts++
 	w.report.conflicts.add(k.d.number, k.key, func() Part {
-		return Part{
-			Kind: "key", Found: describeKey(rules.Lookup(k.d.Logged, k.key)), Cause: CauseBusy,
-			Detail: w.whyBusy,
-		}
+		return Part{Kind: "key", Found: describeKey(rules.Lookup(k.d.Logged, k.key)), Cause: cause, Detail: detail}
 	})
-	w.advance(1)
-	return k.d.forget(k.key)
 }
 
 // segment is a bundle, or a stretch of one that has too many keys for a group.
@@ -337,6 +410,7 @@ func (w *remoteWriter) transactionGroup(segments []segment) (*remoteGroup, error
 			b.add(tx, segments[g.units].bundle)
 		}
 	}
+	g.plans = b.plans
 	for _, k := range b.plans {
 		g.keys = append(g.keys, k.keyRef)
 	}

@@ -61,6 +61,10 @@ type writer struct {
 	number   [20]byte         // memory for a TTL as text
 	hashes   []uint64         // of the keys for prefetch
 	restored []state.Entry    // the deleted keys that the open group brings back
+
+	// With forgetsLater, the keys that are done stay tracked, and collect in done.
+	forgetsLater bool
+	done         []keyRef
 }
 
 // groupKeys is the most keys that one group looks at, unless transactions tie more together.
@@ -227,7 +231,7 @@ func (w *writer) finish(plans []*keyPlan) error {
 		err := k.Release()
 		if last && err == nil {
 			w.advance(1)
-			err = k.d.forget(k.key)
+			err = w.forget(k.keyRef)
 		}
 		if err != nil {
 			return err
@@ -235,6 +239,18 @@ func (w *writer) finish(plans []*keyPlan) error {
 	}
 	return nil
 }
+
+// forget ends the tracking of a key that is done.
+func (w *writer) forget(k keyRef) error {
+	if w.forgetsLater {
+		w.done = append(w.done, k)
+		return nil
+	}
+	return k.d.forget(k.key)
+}
+
+// stepKeys implements destination.
+func (w *writer) stepKeys() int { return groupKeys }
 
 // errReplaced ends an undo whose store has become a replica and taken another log.
 var errReplaced = errors.New("the log was replaced while the undo ran")

@@ -29,8 +29,10 @@ func roundOf(former rules.Key) round {
 	}
 }
 
-// destination writes up to groupKeys keys of one database, into the store or into a Redis.
+// destination writes keys of one database, into the store or into a Redis.
 type destination interface {
+	// stepKeys returns how many keys the other methods take at once.
+	stepKeys() int
 	// restoreDeleted brings back those former keys that nobody has touched since their deletion.
 	// The others have a timeline afterwards.
 	restoreDeleted(p *replay, d *database, entries []state.Entry) error
@@ -72,7 +74,7 @@ func (p *replay) writeRound(to destination, d *database, now round) error {
 
 	// The keys that were only deleted need no plan. After a flush these are most keys.
 	last := now
-	for entries := range d.formerKeys() {
+	for entries := range d.formerKeys(to.stepKeys()) {
 		entries = slices.DeleteFunc(entries, func(entry state.Entry) bool {
 			own := roundOf(rules.KeyOf(d.Former, entry))
 			last = max(last, own)
@@ -89,7 +91,7 @@ func (p *replay) writeRound(to destination, d *database, now round) error {
 		d.Former.BeginBulk()
 	}
 	due := func(key []byte) bool { return now == last || roundOf(rules.Lookup(d.Former, key)) == now }
-	for plans := range p.plansOf(d, due) {
+	for plans := range p.plansOf(d, to.stepKeys(), due) {
 		if err := to.takeBackKeys(p, plans); err != nil {
 			return err
 		}

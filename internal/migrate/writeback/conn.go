@@ -1,9 +1,11 @@
 package writeback
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
+	"time"
 
 	"github.com/kevydb/kevy/internal/client"
 )
@@ -16,6 +18,9 @@ type conn struct {
 	verbs  []string // of the queued commands
 	args   [][]byte // memory for a command
 	broken error    // why the replies no longer match the commands
+
+	sent time.Time     // when the last commands left
+	trip time.Duration // the shortest round trip
 }
 
 // open connects and logs in. The connection ends with the undo's context.
@@ -26,6 +31,16 @@ func (r *redis) open() (*conn, error) {
 	}
 	stop := context.AfterFunc(r.ctx, c.Close)
 	return &conn{client: c, close: func() { stop(); c.Close() }}, nil
+}
+
+// works reports whether Redis serves a new connection, and otherwise closes it.
+func (c *conn) works() bool {
+	c.queue("UNWATCH")
+	_, err := c.flush()
+	if err != nil {
+		c.close()
+	}
+	return err == nil
 }
 
 func (c *conn) queue(verb string, args ...[]byte) {
@@ -42,13 +57,18 @@ func (c *conn) use(db int) {
 	}
 }
 
+// send sends the queued commands, and leaves their replies to flush.
+func (c *conn) send() {
+	if c.broken == nil {
+		c.sent, c.broken = time.Now(), c.client.Flush(replyLimit)
+	}
+}
+
 // flush sends the queued commands, and returns their replies. It fails if Redis has refused one.
 func (c *conn) flush() (replies []any, err error) {
 	verbs := c.verbs
 	c.verbs = nil
-	if c.broken == nil {
-		c.broken = c.client.Flush(replyLimit)
-	}
+	c.send()
 	replies = make([]any, len(verbs))
 	for i := 0; i < len(verbs) && c.broken == nil; i++ {
 		replies[i], c.broken = c.client.Skip()
@@ -56,6 +76,8 @@ func (c *conn) flush() (replies []any, err error) {
 	if c.broken != nil {
 		return nil, fmt.Errorf("the connection to Redis has failed: %w", c.broken)
 	}
+	took := time.Since(c.sent)
+	c.trip = min(cmp.Or(c.trip, took), took)
 	return replies, firstRefusal(verbs, replies)
 }
 

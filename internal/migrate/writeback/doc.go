@@ -19,6 +19,14 @@
 // A large value would block Redis. It is built in steps under a temporary name, and the transaction
 // only renames it (stage.go).
 //
+// A far Redis gets several groups at once, each on its own connection (lanes.go).
+//
+// # Counters
+//
+// A key that changes in every round trip fails every WATCH. If it is a counter that is merged, it
+// is not watched. A script checks the parts that the undo changes, and adds the difference to the
+// numbers (counter.go). The marks are in the same script, so the difference is added exactly once.
+//
 // # Streams
 //
 // WATCH notices only changes of a stream's entries. It misses XREADGROUP, XACK, XNACK, XCLAIM,

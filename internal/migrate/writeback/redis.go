@@ -24,6 +24,8 @@ import (
 const (
 	// replyLimit is how long Redis may take to answer, and the store to make progress in its stream.
 	replyLimit = 30 * time.Second
+	// mostIdle is how long the connection may rest before a new one replaces it.
+	mostIdle = time.Second
 	// watchStep is the most keys that Redis is asked to watch before it serves other clients again.
 	watchStep = 256
 )
@@ -46,6 +48,8 @@ type redis struct {
 	endpoint client.Endpoint
 	conn     *conn
 	stage    stage
+	lanes    []*conn // for the groups of a wave
+	oneLane  bool    // Redis takes no further connections
 
 	marker  []byte // the key that gets the marks
 	mark    []byte // the value of fromredis.UndoMark
@@ -171,26 +175,43 @@ func (r *redis) Check(keys iter.Seq[[]byte], sinceMS int64) error {
 
 // Watch implements undo.Remote.
 func (r *redis) Watch(keys []undo.RemoteKey) error {
+	// A proxy, or Redis's timeout, may have dropped the connection during a long plan. await notices
+	// if the new one leads to another server.
+	if time.Since(r.conn.sent) > mostIdle {
+		if fresh, err := r.open(); err == nil && fresh.works() {
+			r.conn.close()
+			r.conn = fresh
+		}
+	}
+
 	c := r.conn
 	c.queue("UNWATCH")
 	r.streams = nil
 	for len(keys) > watchStep {
-		r.queueWatch(keys[:watchStep])
+		r.queueWatch(c, keys[:watchStep])
 		if _, err := c.flush(); err != nil {
 			return err
 		}
 		keys = keys[watchStep:]
 	}
-	r.queueWatch(keys)
-
-	// Redis 6.2 takes only one section in an INFO.
-	c.queue("TIME")
-	c.queue("INFO", []byte("memory"))
-	c.queue("INFO", []byte("replication"))
+	r.queueWatch(c, keys)
+	c.queueState()
 	replies, err := c.flush()
 	if err != nil {
 		return err
 	}
+	return r.takeState(replies)
+}
+
+// queueState asks for Redis's time, memory and offset. Redis 6.2 takes only one section in an INFO.
+func (c *conn) queueState() {
+	c.queue("TIME")
+	c.queue("INFO", []byte("memory"))
+	c.queue("INFO", []byte("replication"))
+}
+
+// takeState reads replies that end with those of queueState, and waits for that offset.
+func (r *redis) takeState(replies []any) error {
 	replies = replies[len(replies)-3:]
 
 	// For Redis a key still exists in the millisecond of its TTL. For the undo's rules it does not.
@@ -204,20 +225,20 @@ func (r *redis) Watch(keys []undo.RemoteKey) error {
 }
 
 // queueWatch queues one WATCH for each run of keys in the same database.
-func (r *redis) queueWatch(keys []undo.RemoteKey) {
+func (r *redis) queueWatch(c *conn, keys []undo.RemoteKey) {
 	var names [][]byte
 	for i, k := range keys {
 		names = append(names, k.Key)
 		if i+1 < len(keys) && keys[i+1].DB == k.DB {
 			continue
 		}
-		r.conn.use(k.DB)
-		r.conn.queue("WATCH", names...)
+		c.use(k.DB)
+		c.queue("WATCH", names...)
 
 		// Redis 6.2 passes on EXPIRE with its relative time, so the store's TTLs end a little later.
 		// A read makes Redis delete the expired keys now, and the store learns of that.
 		if r.is62 {
-			r.conn.queue("EXISTS", names...)
+			c.queue("EXISTS", names...)
 		}
 		names = names[:0]
 	}
@@ -263,11 +284,8 @@ func (r *redis) await(info client.Info) error {
 
 // Commit implements undo.Remote.
 func (r *redis) Commit(writes []undo.RemoteWrite) error {
-	if !r.wrote {
-		if err := r.Follower.BeginUndo(); err != nil {
-			return err
-		}
-		r.wrote = true
+	if err := r.beginWriting(); err != nil {
+		return err
 	}
 	staged, err := r.stage.prepare(writes)
 	if err != nil {
@@ -285,13 +303,11 @@ func (r *redis) Commit(writes []undo.RemoteWrite) error {
 		return err
 	}
 
-	tx := r.begin(r.conn, writes[0].DB)
-	for i := range writes {
-		if err := tx.write(&writes[i], staged[i]); err != nil {
-			return err
-		}
+	tx, err := r.transactionOf(r.conn, writes, staged)
+	if err != nil {
+		return err
 	}
-	if len(r.streams) > 0 || r.full {
+	if len(r.streams) > 0 || len(tx.guards) > 0 || r.full {
 		err = tx.execScript(r.streams)
 	} else if _, err = tx.exec(); isOOM(err) {
 		r.full = true // perhaps only the marks were refused: the next attempt uses the script
@@ -307,6 +323,26 @@ func (r *redis) Commit(writes []undo.RemoteWrite) error {
 	return nil
 }
 
+// beginWriting records the undo before its first write.
+func (r *redis) beginWriting() (err error) {
+	if !r.wrote {
+		err = r.Follower.BeginUndo()
+		r.wrote = err == nil
+	}
+	return err
+}
+
+// transactionOf returns the transaction of a group. staged is a result of stage.prepare.
+func (r *redis) transactionOf(c *conn, writes []undo.RemoteWrite, staged map[int]*stagedValue) (*transaction, error) {
+	tx := r.begin(c, writes[0].DB)
+	for i := range writes {
+		if err := tx.write(&writes[i], staged[i]); err != nil {
+			return nil, err
+		}
+	}
+	return tx, nil
+}
+
 // isOOM reports whether Redis has refused a command for its maxmemory.
 func isOOM(err error) bool {
 	refusal, _ := errors.AsType[client.Error](err)
@@ -315,6 +351,7 @@ func isOOM(err error) bool {
 
 // Close implements undo.Remote.
 func (r *redis) Close() {
+	_ = r.giveUpLanes()
 	r.stage.close()
 	r.conn.close()
 }

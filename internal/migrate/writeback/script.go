@@ -10,7 +10,7 @@ import (
 	"github.com/kevydb/kevy/internal/history/undo"
 )
 
-// script compares streams with their digests, and then runs the commands of a transaction.
+// script compares streams with their digests, checks guards, and then runs a transaction.
 //
 //go:embed script.lua
 var script []byte
@@ -25,16 +25,24 @@ type watchedStream struct {
 }
 
 // queueScript queues a call of the script.
-func (c *conn) queueScript(streams []watchedStream, commands []command) {
+func (c *conn) queueScript(streams []watchedStream, guards []guard, commands []command) {
 	args := [][]byte{script, number(0), number(int64(len(streams)))}
 	for _, s := range streams {
 		args = append(args, number(int64(s.DB)), s.Key, []byte(s.digest))
 	}
+	args = append(args, number(int64(len(guards))))
+	for _, g := range guards {
+		args = g.read.appendTo(append(args, number(int64(g.db)), []byte(g.test), []byte(g.value)))
+	}
 	for _, cmd := range commands {
-		args = append(args, number(int64(1+len(cmd.args))), []byte(cmd.verb))
-		args = append(args, cmd.args...)
+		args = cmd.appendTo(args)
 	}
 	c.queue("EVAL", args...)
+}
+
+// appendTo appends a command as the script takes it.
+func (cmd command) appendTo(args [][]byte) [][]byte {
+	return append(append(args, number(int64(1+len(cmd.args))), []byte(cmd.verb)), cmd.args...)
 }
 
 // WatchStreams implements undo.Remote.
@@ -42,7 +50,7 @@ func (r *redis) WatchStreams(keys []undo.RemoteKey) error {
 	for _, k := range keys {
 		r.streams = append(r.streams, watchedStream{RemoteKey: k})
 	}
-	r.conn.queueScript(r.streams, nil)
+	r.conn.queueScript(r.streams, nil, nil)
 	r.conn.queue("INFO", []byte("replication"))
 	replies, err := r.conn.flush()
 	if errors.As(err, new(client.Error)) {
@@ -71,12 +79,12 @@ func (tx *transaction) execScript(streams []watchedStream) error {
 	commands := append([]command{
 		{"SELECT", [][]byte{number(int64(tx.firstDB))}}, {"DEL", [][]byte{tx.redis.marker}},
 	}, tx.commands...)
-	if err := tx.redis.rehearse(commands); err != nil {
+	if err := tx.rehearse(commands); err != nil {
 		return err
 	}
 
 	tx.conn.queue("MULTI")
-	tx.conn.queueScript(streams, commands)
+	tx.conn.queueScript(streams, tx.guards, commands)
 	tx.conn.queue("EXEC")
 	replies, err := tx.conn.flush()
 	if err != nil {
@@ -90,6 +98,25 @@ func (tx *transaction) execScript(streams []watchedStream) error {
 		return err
 	}
 	_, err = resultsOf(commands, results[0])
+	return err
+}
+
+// rehearse is redis.rehearse for the commands of a script, and for what its guards need.
+func (tx *transaction) rehearse(commands []command) error {
+	if len(tx.guards) == 0 {
+		return tx.redis.rehearse(commands)
+	}
+	if len(tx.guards) > mostGuards {
+		return fmt.Errorf("%w, because more than %d fields or members would block Redis", undo.ErrUncounted, mostGuards)
+	}
+	needed := []command{{"EVAL", [][]byte{[]byte("return 0"), number(0)}}}
+	for _, g := range tx.guards {
+		needed = append(needed, g.read)
+	}
+	err := tx.redis.rehearse(append(needed, commands...))
+	if errors.As(err, new(client.Error)) && !isOOM(err) {
+		return fmt.Errorf("%w, for which the user needs +eval +@read +@write: %w", undo.ErrUncounted, err)
+	}
 	return err
 }
 

@@ -1,8 +1,9 @@
--- ARGV has the number of streams, and the database, key and digest of each. Commands may follow,
--- each after the number of its words.
+-- ARGV has the number of streams, and the database, key and digest of each. Then it has the number
+-- of guards, and the database, test, value and command of each. Commands may follow. Each command
+-- comes after the number of its words.
 --
 -- Without commands, the reply has the present digests. With commands, the reply is nil if a digest
--- differs. Otherwise the commands run, and the reply has their replies.
+-- differs or a guard fails. Otherwise the commands run, and the reply has their replies.
 
 -- More pending entries of a group would block Redis for too long.
 local most_pending = 1000
@@ -55,6 +56,28 @@ local function digest(key)
   return redis.sha1hex(cmsgpack.pack(list))
 end
 
+-- holds tests the reply of a guard's command. found is what the plan has seen.
+local function holds(test, found, now)
+  if test == 'absent' then
+    return not now
+  elseif test == 'text' then
+    return now == found
+  elseif test == 'number' then
+    return tonumber(now) == tonumber(found)
+  elseif not now then
+    return found == ''
+  end
+
+  -- The increment must not fail, because its record would be logged all the same.
+  local n = tonumber(now)
+  if not (n and math.abs(n) < 2 ^ 62) then
+    return false
+  elseif test:find('integer') and not (now == '0' or now:find('^%-?[1-9]%d*$')) then
+    return false
+  end
+  return not test:find('rising') or n >= (tonumber(found) or 0)
+end
+
 redis.replicate_commands() -- Redis 6.2 can be set to pass on the script itself
 
 local at, digests, changed = 2, {}, false
@@ -63,6 +86,14 @@ for i = 1, tonumber(ARGV[1]) do
   digests[i] = digest(ARGV[at + 1])
   changed = changed or digests[i] ~= ARGV[at + 2]
   at = at + 3
+end
+local guards = tonumber(ARGV[at])
+at = at + 1
+for _ = 1, guards do
+  redis.call('SELECT', ARGV[at])
+  local last = at + 3 + tonumber(ARGV[at + 3])
+  changed = changed or not holds(ARGV[at + 1], ARGV[at + 2], redis.pcall(unpack(ARGV, at + 4, last)))
+  at = last + 1
 end
 if at > #ARGV then
   return digests

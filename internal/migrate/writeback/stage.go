@@ -83,7 +83,7 @@ func (s *stage) prepare(writes []undo.RemoteWrite) (staged map[int]*stagedValue,
 		w := &writes[i]
 		cost := costOf(w.Effects...)
 		tooWide := slices.ContainsFunc(w.Effects, func(e effect.Effect) bool { return len(e.Args) > mostScriptArgs })
-		if cost <= smallCost || (cost <= stepCost && total < groupCost && !tooWide) {
+		if w.Delta != nil || cost <= smallCost || (cost <= stepCost && total < groupCost && !tooWide) {
 			total += cost
 			continue
 		}

@@ -15,6 +15,7 @@ type transaction struct {
 	redis       *redis
 	conn        *conn
 	commands    []command
+	guards      []guard
 	firstDB, db int  // selected before the first command, and after the last
 	marked      bool // the marker key exists in the selected database
 }
@@ -60,6 +61,10 @@ func (tx *transaction) switchTo(db int) {
 // write queues the undo of one key, and its record. staged is nil unless it has the key's value.
 func (tx *transaction) write(w *undo.RemoteWrite, staged *stagedValue) error {
 	tx.switchTo(w.DB)
+	if w.Delta != nil {
+		tx.add(w)
+		return tx.record(w)
+	}
 
 	// SET and RENAME would free a large collection while all clients wait.
 	replaces := staged != nil || w.Effects[0].Op == effect.Set
@@ -73,7 +78,11 @@ func (tx *transaction) write(w *undo.RemoteWrite, staged *stagedValue) error {
 			tx.effect(&w.Effects[i])
 		}
 	}
+	return tx.record(w)
+}
 
+// record queues the record of a key, if it has one.
+func (tx *transaction) record(w *undo.RemoteWrite) error {
 	if len(w.Record) == 0 {
 		return nil
 	}
@@ -102,6 +111,12 @@ func (tx *transaction) next() int { return len(tx.commands) }
 // exec runs the transaction, and returns the replies of its commands. It returns undo.ErrChanged if
 // a watched key has changed.
 func (tx *transaction) exec() ([]any, error) {
+	tx.enqueue()
+	return tx.results()
+}
+
+// enqueue queues the transaction on its connection.
+func (tx *transaction) enqueue() {
 	tx.unmark()
 	c := tx.conn
 	c.use(tx.firstDB)
@@ -115,7 +130,11 @@ func (tx *transaction) exec() ([]any, error) {
 	if tx.db != tx.firstDB {
 		c.db = -1
 	}
-	replies, err := c.flush()
+}
+
+// results is the rest of exec after enqueue.
+func (tx *transaction) results() ([]any, error) {
+	replies, err := tx.conn.flush()
 	if err != nil {
 		return nil, err
 	}

@@ -157,9 +157,8 @@ func TestBusyCounter(t *testing.T) {
 		return err
 	})
 	time.Sleep(200 * time.Millisecond)
-	r := p.undo(flags...)
-	t.Logf("%+v", r)
-	p.want("GET hits", strconv.Itoa(stop()+r.Conflicts*1_000_000))
+	p.undo(flags...)
+	p.want("GET hits", strconv.Itoa(stop()))
 }
 
 // interfere returns the URL of a proxy of Redis that calls write between a WATCH and its MULTI.
@@ -216,13 +215,16 @@ func TestKeyThatStaysBusy(t *testing.T) {
 			})
 
 			on.Store(true)
+			p.Lines("ACL SETUSER default -eval")
 			r := p.undo(flags...)
 			if r.Conflicts != conflicts || len(r.FirstConflicts) != conflicts || r.FirstConflicts[0].Cause != "busy" {
 				t.Fatalf("%+v, want %d busy keys", r, conflicts)
 			}
 			p.want("DBSIZE", strconv.Itoa(conflicts))
 
-			on.Store(false)
+			_, report, _ := proc.Run(t, p.undoArgs(flags...)...)
+			contains(t, report, "+eval")
+			p.Lines("ACL SETUSER default +eval")
 			p.undo(flags...)
 			p.want("KEYS *", "n:5")
 			p.want("GET n:5", fmt.Sprint(count.Load()))

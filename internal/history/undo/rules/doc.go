@@ -185,5 +185,6 @@
 //	verdict*.go     applies a policy
 //	transaction.go  finds the transactions that stay
 //	effects.go      turns a verdict into effects; rewrite.go does so for a long stream
+//	counter.go      turns the verdict of a busy counter into sums
 //	findings.go     turns verdicts into what the report shows
 package rules

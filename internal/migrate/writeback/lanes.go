@@ -1,0 +1,120 @@
+package writeback
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/kevydb/kevy/internal/history/undo"
+)
+
+const (
+	// Redis takes about laneTime for a group. So one lane for each laneTime of the round trip keeps it
+	// no busier than one connection keeps a Redis nearby.
+	laneTime  = time.Millisecond
+	mostLanes = 32
+)
+
+// Lanes implements undo.Remote.
+func (r *redis) Lanes() int {
+	if r.full || r.oneLane {
+		return 1
+	}
+	return min(max(int(r.conn.trip/laneTime), 1), mostLanes)
+}
+
+// WatchEach implements undo.Remote. A Redis that refuses or drops a further connection, as at its
+// maxclients, gets the rest of the undo on one.
+func (r *redis) WatchEach(groups [][]undo.RemoteKey) error {
+	if r.oneLane || r.openLanes(len(groups)) != nil {
+		return r.giveUpLanes()
+	}
+	for i, keys := range groups {
+		c := r.lanes[i]
+		c.queue("UNWATCH")
+		r.queueWatch(c, keys)
+		c.queueState()
+		c.send()
+	}
+	var states [][]any
+	for _, c := range r.lanes[:len(groups)] {
+		replies, err := c.flush()
+		if err != nil {
+			return r.giveUpLanes()
+		}
+		states = append(states, replies)
+	}
+
+	// A key that has expired before any WATCH must count as expired.
+	latest := int64(0)
+	for _, replies := range states {
+		if err := r.takeState(replies); err != nil {
+			return err
+		}
+		latest = max(latest, r.nowMS)
+	}
+	r.nowMS = latest
+	return nil
+}
+
+// openLanes opens connections, all at once, until there are n.
+func (r *redis) openLanes(n int) error {
+	opened, errs := make([]*conn, n), make([]error, n)
+	var opening sync.WaitGroup
+	for i := len(r.lanes); i < n; i++ {
+		opening.Go(func() { opened[i], errs[i] = r.open() })
+	}
+	opening.Wait()
+	r.lanes = append(r.lanes, slices.DeleteFunc(opened, func(c *conn) bool { return c == nil })...)
+	return cmp.Or(errs...)
+}
+
+// giveUpLanes closes the further connections for good, and returns undo.ErrAlone.
+func (r *redis) giveUpLanes() error {
+	for _, c := range r.lanes {
+		c.close()
+	}
+	r.lanes, r.oneLane = nil, true
+	return undo.ErrAlone
+}
+
+// CommitEach implements undo.Remote.
+func (r *redis) CommitEach(groups [][]undo.RemoteWrite) []error {
+	results, sent := make([]error, len(groups)), make([]*transaction, len(groups))
+	for i, writes := range groups {
+		if len(writes) > 0 {
+			sent[i], results[i] = r.sendGroup(r.lanes[i], writes)
+		}
+	}
+	for i, tx := range sent {
+		if tx == nil {
+			continue
+		}
+		if _, results[i] = tx.results(); isOOM(results[i]) {
+			r.full, results[i] = true, undo.ErrAlone
+		}
+	}
+	return results
+}
+
+// sendGroup sends the transaction of a group that needs neither the stage nor the script.
+func (r *redis) sendGroup(c *conn, writes []undo.RemoteWrite) (*transaction, error) {
+	var cost, grow int64
+	for i := range writes {
+		cost += costOf(writes[i].Effects...)
+		grow += growthOf(&writes[i])
+	}
+	if cost > stepCost || r.full || r.Fits(grow) != nil {
+		return nil, undo.ErrAlone
+	}
+	r.usedMemory += grow + grow/2 // for the next group of the wave
+
+	tx, err := r.transactionOf(c, writes, nil)
+	if err = cmp.Or(err, r.beginWriting()); err != nil {
+		return nil, err
+	}
+	tx.enqueue()
+	c.send()
+	return tx, nil
+}
