@@ -216,13 +216,20 @@ func (c *checker) findModuleKey(db int) (key, typ string) {
 	keys, _ := page[1].([]any)
 	for _, element := range keys {
 		key, _ = element.(string)
-		reply, _ := c.conn.Do(replyLimit, "TYPE", key)
-		typ, _ = reply.(string)
-		if !slices.Contains([]string{"none", "string", "list", "set", "zset", "hash", "stream"}, typ) {
-			return key, typ
+		c.conn.Queue([]byte("TYPE"), []byte(key))
+	}
+
+	// All replies are read, because further checks use the connection.
+	err = c.conn.Flush(replyLimit)
+	for i := 0; i < len(keys) && err == nil; i++ {
+		var reply any
+		reply, err = c.conn.Skip()
+		name, _ := reply.(string)
+		if typ == "" && !slices.Contains([]string{"none", "string", "list", "set", "zset", "hash", "stream"}, name) {
+			key, typ = fmt.Sprint(keys[i]), name
 		}
 	}
-	return "", ""
+	return key, typ
 }
 
 // checkSettings compares Redis's settings with kevy's.

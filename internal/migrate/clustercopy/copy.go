@@ -49,7 +49,7 @@ type Copy struct {
 // Status says how far a Copy is.
 type Status struct {
 	Copied  uint64 // keys that were written or deleted
-	Waiting int    // changed keys that are not yet being copied
+	Waiting int    // changed keys that are not yet copied
 	// Sweeping is the number of slots whose keys are all being copied.
 	Sweeping int
 	// Complete is the time before which all writes of the source are in the target. It is zero until
@@ -83,7 +83,8 @@ func (c *Copy) Status() Status {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s := c.status
-	if s.Waiting = waiting; writes != s.writes || s.Problem != nil || s.Sweeping > 0 {
+	s.Waiting += waiting // to those that the present round has taken
+	if writes != s.writes || s.Problem != nil || s.Sweeping > 0 {
 		s.Quiet = time.Time{}
 	}
 	return s
@@ -316,6 +317,13 @@ func (c *Copy) postponeResting(w *work) bool {
 
 // workOff does the work, and removes from w what is done.
 func (c *Copy) workOff(ctx context.Context, w *work) error {
+	c.update(func(s *Status) { s.Waiting = len(w.keys) })
+	defer c.update(func(s *Status) { s.Waiting = 0 }) // the rest returns to the backlog
+	counting := func(ctx context.Context, s *sides, db int, names []string) error {
+		defer c.update(func(s *Status) { s.Waiting -= len(names) })
+		return c.copyKeys(ctx, s, db, names)
+	}
+
 	for runID := range w.primaries {
 		if p := c.source.Primary(runID); p != nil { // else its slots have another owner, and are in w
 			w.slots = w.slots.Union(p.Serves())
@@ -332,7 +340,7 @@ func (c *Copy) workOff(ctx context.Context, w *work) error {
 		w.slots = slot.Set{}
 	}
 
-	if err := c.sides.inBatches(ctx, maps.Keys(w.keys), c.copyKeys); err != nil {
+	if err := c.sides.inBatches(ctx, maps.Keys(w.keys), counting); err != nil {
 		return err
 	}
 	clear(w.keys)

@@ -14,6 +14,9 @@ import (
 type cluster struct {
 	ctx context.Context
 	c   *slotclient.Client
+
+	waiting []request
+	bytes   int // of these
 }
 
 // inCluster reports whether a server says that it is a node of a cluster.
@@ -24,7 +27,7 @@ func inCluster(c *client.Conn) bool {
 
 // newCluster connects to the cluster of the node o.Addr, and checks each primary as newServer does.
 func newCluster(ctx context.Context, o *Options, databases int) (*cluster, error) {
-	t := &cluster{ctx, slotclient.New(o.Addr, o.ConnectTo)}
+	t := &cluster{ctx: ctx, c: slotclient.New(o.Addr, o.ConnectTo)}
 	layout, err := t.c.Survey(ctx)
 	for i := 0; err == nil && i < len(layout.Primaries); i++ {
 		var c *client.Conn
@@ -43,8 +46,22 @@ func newCluster(ctx context.Context, o *Options, databases int) (*cluster, error
 
 func (t *cluster) close() { t.c.Close() }
 
-// apply runs commands that restore keys or load libraries.
+// apply collects commands that restore keys or load libraries, so that many share a round trip.
 func (t *cluster) apply(_ log.FrameCause, cmds []request) error {
+	t.waiting = append(t.waiting, cmds...)
+	for i := range cmds {
+		t.bytes += sizeOf(cmds[i].args)
+	}
+	if len(t.waiting) < serverCommands && t.bytes < serverBytes {
+		return nil
+	}
+	return t.settle()
+}
+
+// settle runs the commands that wait.
+func (t *cluster) settle() error {
+	cmds := t.waiting
+	t.waiting, t.bytes = nil, 0
 	byDB := map[int][]slotclient.Job{}
 	for _, q := range cmds {
 		if !strings.EqualFold(string(q.args[0]), "FUNCTION") {
@@ -78,6 +95,3 @@ func (t *cluster) onAll(args [][]byte) error {
 	}
 	return nil
 }
-
-// settle has nothing to wait for: apply has read all replies.
-func (t *cluster) settle() error { return nil }

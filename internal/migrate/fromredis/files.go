@@ -157,7 +157,11 @@ func (p *reading) rdb(in *bufio.Reader) (int64, error) {
 		p.o.Meter.At(uint64(f.Offset()))
 	}
 	p.r.Version, p.r.Aux, p.r.Empty = f.Version(), f.Aux(), f.Empty()
-	return f.Offset(), p.flush()
+	err = p.flush()
+	if _, far := p.to.(remote); far && err == nil {
+		err = p.to.settle()
+	}
+	return f.Offset(), err
 }
 
 // record counts a record and adds the command that restores it.
@@ -225,7 +229,8 @@ func (p *reading) add(db int, args [][]byte) error {
 	return p.flush()
 }
 
-// flush applies the present group and waits until it is safe.
+// flush applies the present group and waits until it is safe. For a server that would take a round
+// trip, so there the end of the file waits for all groups.
 func (p *reading) flush() error {
 	if len(p.group) == 0 {
 		return nil
@@ -233,6 +238,9 @@ func (p *reading) flush() error {
 	err := p.to.apply(log.ByRestore, p.group)
 	clear(p.group)
 	p.group, p.held = p.group[:0], 0
+	if _, far := p.to.(remote); far {
+		return err
+	}
 	return errors.Join(err, p.to.settle())
 }
 

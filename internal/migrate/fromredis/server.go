@@ -81,12 +81,20 @@ func copyKeys(ctx context.Context, o *Options, from *engine.Engine, to target) e
 	return errors.Join(err, <-written)
 }
 
-// serverLimit is the longest time that a running server may take for a batch. A batch has up to
-// serverCommands commands or about groupBytes bytes.
 const (
-	serverLimit    = 5 * time.Minute
-	serverCommands = 256
+	// serverLimit is how long a running server may be silent.
+	serverLimit = 5 * time.Minute
+	// So many commands, or about so many bytes, are under way to a server at most.
+	serverCommands = 16 << 10
+	serverBytes    = 8 << 20
 )
+
+func sizeOf(args [][]byte) (n int) {
+	for _, a := range args {
+		n += len(a)
+	}
+	return n
+}
 
 // server is a target that sends commands to a running server. This may be any server that knows the
 // commands.
@@ -174,41 +182,33 @@ func (s *server) apply(_ log.FrameCause, cmds []request) error {
 		}
 		s.send(cmds[i].args)
 	}
-	if len(s.sent) < serverCommands && s.bytes < groupBytes {
-		return nil
+	if err := s.c.Flush(serverLimit); err != nil {
+		return err
 	}
-	return s.settle()
+	return s.readReplies(serverCommands)
 }
 
 func (s *server) send(args [][]byte) {
 	s.c.Queue(args...)
 	s.sent = append(s.sent, args)
-	for _, a := range args {
-		s.bytes += len(a)
-	}
+	s.bytes += sizeOf(args)
 }
 
-// settle sends the queued commands and reads their replies.
-func (s *server) settle() error {
-	if len(s.sent) == 0 {
-		return nil
-	}
-	if err := s.c.Flush(serverLimit); err != nil {
-		return err
-	}
+// settle reads the replies of all commands.
+func (s *server) settle() error { return s.readReplies(0) }
 
-	var failed error
-	for _, args := range s.sent {
+// readReplies reads replies until at most so many commands, and serverBytes, are under way.
+func (s *server) readReplies(most int) error {
+	for len(s.sent) > most || s.bytes > serverBytes {
 		v, err := s.c.Skip()
 		if err != nil {
 			return err
 		}
-		if bad, ok := v.(client.Error); ok && failed == nil {
-			failed = refused(args, string(bad))
+		if bad, ok := v.(client.Error); ok {
+			return refused(s.sent[0], string(bad))
 		}
+		s.bytes -= sizeOf(s.sent[0])
+		s.sent[0], s.sent = nil, s.sent[1:]
 	}
-
-	clear(s.sent)
-	s.sent, s.bytes = s.sent[:0], 0
-	return failed
+	return nil
 }
