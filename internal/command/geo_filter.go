@@ -102,6 +102,6 @@ func (f *geoFilter) judge(long, lat float64) geoVerdict {
 
 // sinSquared returns bounds for sin²(t).
 func sinSquared(t float64) interval {
-	square := t * t
+	square := float64(t * t)
 	return interval{square - float64(square*square*(1.0/3)), square}
 }

@@ -27,7 +27,8 @@ func (s *geoShape) reach() (east, north, farthest float64) {
 func (s *geoShape) distance(long, lat float64) (meters float64, inside bool) {
 	meters = geoDistance(s.long, s.lat, long, lat)
 	if s.box {
-		return meters, 2*latDistance(lat, s.lat) <= s.height*s.unit && 2*geoDistance(long, lat, s.long, lat) <= s.width*s.unit
+		east, north, _ := s.reach()
+		return meters, latDistance(lat, s.lat) <= north && geoDistance(long, lat, s.long, lat) <= east
 	}
 	return meters, meters <= s.radius*s.unit
 }
