@@ -79,6 +79,8 @@ type Row struct {
 	// Conflicts.
 	UndoneBy  string `resp:"undone-by,null" json:"undone_by,omitempty"`
 	Conflicts int64  `resp:"conflicts" json:"conflicts,omitempty"`
+
+	OtherKeys string `resp:"other-keys,null" json:"-"` // their pattern, if OtherPrefixes is 1
 }
 
 // AnyPrefix is the prefix of changes that are not counted by prefix.

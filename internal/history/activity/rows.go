@@ -178,11 +178,17 @@ func (g *group) row() Row {
 	var shapes []string
 	for k := range g.kinds {
 		shapes = append(shapes, k.shape)
+		if k.shape != g.kind.shape {
+			r.OtherKeys = k.shape
+		}
 		if k.family != g.kind.family {
 			r.OtherCommands = append(r.OtherCommands, k.family.String())
 		}
 	}
 	r.OtherPrefixes, r.OtherCommands = len(sortedSet(shapes))-1, sortedSet(r.OtherCommands)
+	if r.OtherPrefixes != 1 {
+		r.OtherKeys = ""
+	}
 	return r
 }
 

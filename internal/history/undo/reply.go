@@ -22,6 +22,9 @@ func (r *Result) Reply(w *resp.Writer, nowMS int64) {
 	if !r.ByField {
 		omit = append(omit, "first-keys.path", "first-conflicts.path", "first-overwritten.path", "first-collisions.path")
 	}
+	if r.Examples == nil {
+		omit = append(omit, "examples")
+	}
 	if r.Slots == nil {
 		omit = append(omit, "slots", "time", "command-time", "no-match")
 	}

@@ -17,7 +17,8 @@ type report struct {
 	keys, conflicts, overwritten, collisions sample
 	// unread has the collisions that need a command from the user. They come first, so that the
 	// others can't crowd them out.
-	unread sample
+	unread   sample
+	examples sample // see isExample
 
 	prefixes   map[string]*PrefixCount
 	lastPrefix *PrefixCount // keys come in order, so most have the prefix of the one before
@@ -30,7 +31,7 @@ func newReport(result *Result, q *Request) *report {
 	s := sample{limit: cmp.Or(q.Count, DefaultCount)}
 	return &report{
 		Result: result, prefixes: map[string]*PrefixCount{},
-		keys: s, conflicts: s, overwritten: s, collisions: s, unread: s,
+		keys: s, conflicts: s, overwritten: s, collisions: s, unread: s, examples: sample{limit: All},
 	}
 }
 
@@ -38,6 +39,9 @@ func newReport(result *Result, q *Request) *report {
 func (r *report) close() {
 	r.FirstKeys, r.FirstConflicts = r.keys.first(), r.conflicts.first()
 	r.FirstOverwritten, r.FirstCollisions = r.overwritten.first(), append(r.unread.first(), r.collisions.first()...)
+	if r.keys.limit == DefaultCount && len(r.FirstKeys) == DefaultCount && len(r.prefixes) > 1 {
+		r.Examples = r.examples.first()
+	}
 	for _, prefix := range slices.Sorted(maps.Keys(r.prefixes)) {
 		r.Prefixes = append(r.Prefixes, *r.prefixes[prefix])
 	}
@@ -59,13 +63,27 @@ func (r *report) prefixOf(key []byte) *PrefixCount {
 	return r.lastPrefix
 }
 
+// isExample reports whether a key that has just been counted is among the first of its prefix.
+func (r *report) isExample(key []byte) bool {
+	const ofEachPrefix, most = 3, 30
+	return len(r.examples.parts) < most && r.prefixOf(key).Keys <= ofEachPrefix
+}
+
+// addKey lists a whole key that changes.
+func (r *report) addKey(db int, key []byte, describe func() Part) {
+	r.keys.add(db, key, describe)
+	if r.isExample(key) {
+		r.examples.add(db, key, describe)
+	}
+}
+
 // addRestored reports a deleted key that has come back as it was.
 func (r *report) addRestored(db int, former rules.Key) {
 	key := former.Entry.Key()
 	r.Keys++
 	r.prefixOf(key).Keys++
 	r.Returned++
-	r.keys.add(db, key, func() Part {
+	r.addKey(db, key, func() Part {
 		text := describeKey(former)
 		return Part{Kind: "key", Former: text, Merged: text}
 	})
@@ -77,11 +95,17 @@ func (r *report) addChanges(k *keyPlan) {
 	r.prefixOf(k.key).Keys++
 	if k.Expired() {
 		r.Expired++
-		r.keys.add(k.d.number, k.key, func() Part { return Part{Kind: "key", Found: describeKey(k.Found())} })
+		r.addKey(k.d.number, k.key, func() Part { return Part{Kind: "key", Found: describeKey(k.Found())} })
 		return
 	}
 	if !k.Found().Exists {
 		r.Returned++
+	}
+	if r.isExample(k.key) {
+		for f := range k.Edits {
+			r.examples.add(k.d.number, k.key, func() Part { return describe(f) })
+			break
+		}
 	}
 	if !r.keys.mayTake(k.d.number, k.key) {
 		return

@@ -72,6 +72,9 @@ type Result struct {
 	// still bring those back after the merge.
 	LostInCopy int64 `resp:"lost-in-copy" json:"lost_in_copy"`
 
+	// Examples has a few changed parts of each of the first prefixes, if FirstKeys lacks some keys.
+	Examples []Part `resp:"examples" json:"-"`
+
 	// These are as in the request.
 	OnConflict Policy `json:"-"`
 	ByField    bool   `json:"-"`

@@ -2,7 +2,7 @@
 import { ask, fields } from './api.js';
 import { $, button, el, fill, small } from './dom.js';
 import { notKept, notRecording } from './recording.js';
-import { changesText } from './rows.js';
+import { changesText, commandsOf, isWrites, rowText } from './rows.js';
 import { count } from './text.js';
 import { clock, duration, iso, zone } from './time.js';
 import { revert, undoRow } from './undo.js';
@@ -18,9 +18,10 @@ function row(r) {
   undo.ariaLabel = `Undo ${changesText(r)}`;
   return el('li', { className: r.get('unusual') ? 'unusual' : '' },
     el('time', {}, clock(r.get('first'))),
-    el('span', { className: 'name what' }, changesText(r)),
+    el('span', { className: 'name what' }, rowText(r)),
     r.get('unusual') && el('span', { className: 'pill degraded' }, r.get('unusual')),
     Boolean(undone) && el('span', { className: 'pill healthy' }, r.get('conflicts') ? 'undone in part' : 'undone'),
+    isWrites(r) && el('span', { className: 'name small' }, commandsOf(r)),
     el('span', { className: 'name small' }, senderText(r)),
     r.get('undo').length > 0 && (!undone || r.get('conflicts') > 0) && undo,
     Boolean(undone) && button('Revert…', () => revert(undone), 'link'));

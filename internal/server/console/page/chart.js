@@ -49,17 +49,28 @@ function scaleOf(sums) {
   return { heightOf: (n) => (tallest * n) / top, lines: [top, top / 2].filter(Number.isInteger) };
 }
 
-// drawBar ends each part at the height of the writes up to it. Shares of a logarithmic bar would make
-// a steady client seem to shrink during another one's burst.
-export function drawBar(parts, x, step, heightOf) {
-  let below = 0;
+const block = (x, y, w, h, writer) => svg('rect', { x, y, width: w, height: h, class: `paint ${colour(writer)}` });
+
+// drawStack draws the parts of a bar on top of each other.
+function drawStack(parts, x, step, heightOf) {
   let y = height;
   return parts.map(([n, writer], i) => {
-    const h = Math.max(i < 8 ? 2 : 0, heightOf(below + n) - heightOf(below)); // a few writes stay visible
-    below += n;
+    const h = Math.max(i < 8 ? 2 : 0, heightOf(n)); // a few writes stay visible
     y -= h;
-    return svg('rect', { x, y, width: Math.max(1, step - 1), height: h, class: `paint ${colour(writer)}` });
+    return block(x, y, Math.max(1, step - 1), h, writer);
   });
+}
+
+const mostAbreast = 3;
+
+// drawAbreast draws the largest parts of a bar side by side. On a logarithmic scale heights don't add up:
+// 46 writes on top of 39 would get a fifth of their height.
+export function drawAbreast(parts, x, step, heightOf) {
+  const largest = parts.toSorted((a, b) => b[0] - a[0]).slice(0, mostAbreast);
+  const shown = parts.filter((part) => largest.includes(part));
+  if (shown.length < parts.length) shown.push([sumOf(parts) - sumOf(shown), null]);
+  const each = Math.max(1, step - 1) / shown.length;
+  return shown.map(([n, writer], i) => block(x + i * each, height - heightOf(n), each, heightOf(n), writer));
 }
 
 function drawWindows() {
@@ -83,6 +94,7 @@ function draw() {
   const sums = all.map(sumOf);
   const { heightOf, lines, logarithmic } = scaleOf(sums);
   const step = width() / all.length;
+  const drawBar = logarithmic ? drawAbreast : drawStack;
   $('plot').setAttribute('viewBox', `0 0 ${width()} ${height + 10}`);
   fill($('plot'),
     ...lines.map((n) => svg('rect', { x: 0, y: height - heightOf(n), width: width(), height: 1, class: 'grid' })),

@@ -3,7 +3,7 @@ import { ask, fields } from './api.js';
 import { confirm } from './confirm.js';
 import { $, button, el } from './dom.js';
 import { notRecording } from './recording.js';
-import { changesText, review } from './rows.js';
+import { changesText, review, rowText } from './rows.js';
 import { amount, count, show, word } from './text.js';
 import { clock, iso } from './time.js';
 import { writeToRedis } from './undoline.js';
@@ -78,7 +78,7 @@ function choices(onConflict, inPart) {
   const partial = input('Also undo a transaction in part', { type: 'checkbox', checked: inPart });
   const long = input(`List up to ${amount(longList)} changes and conflicts`, { type: 'checkbox' });
   const element = el('fieldset', { className: 'choices' }, el('legend', {}, 'If another write has changed the same value'),
-    el('div', {}, ...modes), partial, long);
+    el('div', {}, ...modes), el('div', {}, partial, long));
   return {
     element,
     mode: () => modes.find((m) => m.firstChild.checked).firstChild.value,
@@ -102,7 +102,8 @@ async function warnings(result, options, again) {
     ...doubts.map((text) => note(text)),
     result.get('cut-transactions') > 0 && !options.includes('WHOLE')
       && note('This leaves the rest of some transactions. ', button('Include it…', () => again([...options, 'WHOLE']), 'link')),
-    ...left.map((r) => note(`This leaves some or all of ${changesText(r)}. `, button('Show that plan…', () => undoRow(r), 'link'))),
+    ...left.map((r) => note(`At about the same time, ${rowText(r)}. This undo leaves some or all of that. `,
+      button('Show that plan…', () => undoRow(r), 'link'))),
   ];
 }
 

@@ -56,7 +56,7 @@ export function partsTable(list, total, heading, from, to) {
   return el('div', { className: to === 'found' ? 'parts found' : 'parts' }, table(['key', 'database', heading], keys.map((parts) => [
     keyButton(parts[0].get('key'), parts[0].get('db')), String(parts[0].get('db')),
     el('div', {}, ...parts.flatMap((p) => [partLine(p, from, to), remark(p)])),
-  ]), { minor: [1], wide: 2 }), cut && small(`These are the first ${amount(list.length)} fields and values, by database and key.`));
+  ]), { minor: [1], wide: 2 }), cut && small(`These are ${amount(list.length)} of the fields and values, by database and key.`));
 }
 
 // toCheck returns one of the lists that a person has to look at, if it is not empty.
@@ -102,6 +102,14 @@ const selectedLine = (s) => small(`Selected: ${amount(s.get('changes'))} ${s.get
   senderText(s) && ` by ${senderText(s)}`, s.get('connections') > 1 && `, ${count(s.get('connections'), 'connection')}`,
   s.get('wrote-more') > 0 && ', which also made other changes');
 
+// sample returns the parts that a plan shows. The first ones by name may all have one prefix, so a short
+// list that lacks a prefix makes way for some examples of each.
+function sample(result) {
+  const prefixesIn = (list) => new Set(list.map((p) => /^[^:]*:/.exec(fields(p).get('key'))?.[0])).size;
+  const [first, examples] = [result.get('first-keys'), result.get('examples') ?? []];
+  return first.length <= shortList && prefixesIn(first) < prefixesIn(examples) ? examples : first;
+}
+
 // plan returns the whole preview of an undo. mode is BYFIELD or the value of ONCONFLICT, and choose selects another one.
 export function plan(result, mode, choose) {
   const [keys, repairable] = [result.get('keys'), result.get('repairable')];
@@ -110,7 +118,7 @@ export function plan(result, mode, choose) {
     ...result.get('selected').slice(0, mostPrefixes).map(fields).map(selectedLine),
     el('h3', {}, keys ? count(keys, 'key changes', 'keys change') : 'Nothing would change'),
     prefixes(result),
-    keys > 0 && partsTable(result.get('first-keys'), keys, 'now → after the undo', 'found', merges ? 'merged' : 'former'),
+    keys > 0 && partsTable(sample(result), keys, 'now → after the undo', 'found', merges ? 'merged' : 'former'),
     ...remarks(result, mode),
     repairable > 0 && el('p', { className: 'note' }, `In ${count(repairable, 'key')}, others have only saved a bad value again. `,
       button('Preview the repair by field', () => choose('BYFIELD'))),
