@@ -39,7 +39,7 @@ func TestUndoPointsToEarlierFlushes(t *testing.T) {
 	u.each(100, "SET real:%d 1")
 	u.send("FLUSHALL", "SET fixture 1", "FLUSHALL", "SET fixture 2", "FLUSHALL")
 	u.undo("", exitOK, "--command FLUSHALL --dry-run --json", `"earlier_flushes":{"since":`)
-	followAdvice(t, u.undo("", exitOK, "--command FLUSHALL --yes", "changes 100 keys", "even if a", "Changed 1 key"))
+	followAdvice(t, u.undo("", exitOK, "--command FLUSHALL --yes", "changes 100 keys", "delete it again", "Changed 1 key"))
 	u.expect("EXISTS real:0 real:99", "2")
 
 	// Flushes that are undone need no advice.
@@ -57,7 +57,7 @@ func TestUndoAdvisesPartial(t *testing.T) {
 	u.send("EXEC", "CLIENT SETNAME app", "SET price:7 6")
 	out := followAdvice(t, u.undo("", exitOK, "--since -1h --client bad --on-conflict merge --yes", "100 SET  127.0.0.1:"))
 	u.expect("GET price:1", "5", "GET price:7", "6")
-	if strings.Contains(out, "even if a") {
+	if strings.Contains(out, "delete it again") {
 		t.Errorf("no key comes back in\n%s", out)
 	}
 
