@@ -65,7 +65,9 @@ groups:
           description: Read the server's log, repair or replace the disk, and restart the server.
 
       - alert: KevyDiskSlow
-        expr: increase(kevy_log_delayed_fsyncs_total[5m]) > 2
+        expr: >-
+          increase(kevy_log_delayed_fsyncs_total[5m]) > 2
+          or (kevy_log_delayed_fsyncs_total > 2 and on (job, instance) time() - process_start_time_seconds < 300)
         labels: {severity: warning}
         annotations:
           summary: The log has waited seconds for the disk. Writes wait, and a power failure would lose more of them.

@@ -44,7 +44,7 @@ func TestWhatIsAnObject(t *testing.T) {
 		wide += fmt.Sprintf(`"%d":0,`, i)
 	}
 	for text, want := range map[string]bool{
-		" {}\r\n": true, nested(MaxDepth): true, long(MaxBytes): true, wide + `"x":1}`: true,
+		"\t {}\r\n": true, nested(MaxDepth): true, long(MaxBytes): true, wide + `"x":1}`: true,
 		nested(MaxDepth + 1): false, long(MaxBytes + 1): false, wide + `"7":1}`: false,
 		`{"a":` + strings.Repeat("[", MaxBytes-9): false,
 		"": false, "[]": false, "{}{}": false, `{"a":1,}`: false, `{"a":NaN}`: false, "{\"a\":\"\xff\"}": false,

@@ -49,7 +49,8 @@ func (t *trial) eventCost(position string, events int, options ...string) (float
 	defer c.Close()
 	got := 0
 	cpu, err := cpuOf(t.PID, func() (err error) {
-		for n := 0; got <= events; got += n {
+		var n int
+		for ; got <= events; got += n {
 			if n, position, err = c.Follow(position, options...); n == 0 {
 				return cmp.Or(err, errors.New("the feed has ended early"))
 			}

@@ -84,7 +84,7 @@ func install(t *testing.T) {
 	}
 	installing.Do(func() {
 		var err error
-		app, err = os.MkdirTemp("", "kevy-cache-")
+		app, err = os.MkdirTemp("", "kevy-cache-") //nolint:usetesting // it outlives the first test
 		must(t, err)
 		run(t, app, `"$PYTHON" -m venv --system-site-packages --without-pip venv
 			mkdir kevy; echo {} >package.json

@@ -109,7 +109,7 @@ func whyNoIdentity(line string) string {
 
 // Generate returns the text of a key file with a new identity.
 func Generate(now time.Time) (string, error) {
-	identity, err := age.GenerateX25519Identity()
+	identity, err := age.GenerateX25519Identity() //nolint:staticcheck // Debian 12's age reads no hybrid key
 	if err != nil {
 		return "", err
 	}
