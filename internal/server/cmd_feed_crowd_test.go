@@ -330,7 +330,8 @@ func (m *crowdMember) difference() string {
 	maps.Copy(names, m.late.events)
 	for name := range names {
 		if got, want := m.got.events[name], m.late.events[name]; got != want {
-			return fmt.Sprintf("resets and key %s: got\n%swant\n%s", name, got, want)
+			return fmt.Sprintf("timeout %v, at %s, the late reader at %s; resets and key %s: got\n%swant\n%s",
+				m.timeout, m.got.position, m.late.position, name, got, want)
 		}
 	}
 	return ""
