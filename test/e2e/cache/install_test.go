@@ -100,7 +100,7 @@ func install(t *testing.T) {
 	}
 }
 
-// TestExamples runs the manual's programs, also as the application's user of the production checklist.
+// TestExamples runs the manual's programs, also as the production checklist's user app.
 func TestExamples(t *testing.T) {
 	install(t)
 	s := proc.ForTest(t)

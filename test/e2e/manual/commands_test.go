@@ -20,6 +20,8 @@ import (
 // a new command belongs in a sh block of its page, or in a comment <!-- test ... --> beside it.
 var notOnPages = map[string]string{
 	"go test ./...":              ".ci/run",
+	"TESTS=quick go test ./...":  "the step quick of .ci/run runs all of these tests",
+	"make command":               ".ci/run",
 	"make dist ARCH=":            ".ci/run",
 	"make lint":                  ".ci/run",
 	"make test":                  ".ci/run",
@@ -39,9 +41,7 @@ var notOnPages = map[string]string{
 	"make ci":                    "it runs .ci/run, which runs this test",
 	"apt install python3-redis":  "the step clients of .ci/run installs it without questions",
 	"go test ./PACKAGE -args -h": "PACKAGE stands for any package with flags",
-	"go test ./test/e2e/manual -run TestSizing -v": "it is a test itself",
-	"go test ./internal/history/archive -run":      "it is a test itself",
-	"kevy --maxmemory 4gb":                         "TestConfigurationExample",
+	"kevy --maxmemory 4gb":       "TestConfigurationExample",
 }
 
 // benchmarksPage has commands that take an hour. TestBenchmarkCommands runs a short form.
