@@ -8,6 +8,7 @@ import (
 	"github.com/kevydb/kevy/internal/arena"
 	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/base/slot"
+	"github.com/kevydb/kevy/internal/base/trait"
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/loan"
 	"github.com/kevydb/kevy/internal/vfs"
@@ -1375,6 +1376,7 @@ var _ *string = &new(log.Change).Command
 var _ *string = &new(log.Change).Address
 var _ = (uint16)(*new(log.Command))
 var _ map[log.Command]int
+var _ func(_ log.Command) trait.Class = (log.Command).Class
 var _ func(_ log.Command) log.Command = (log.Command).Family
 var _ func(_ log.Command) string = (log.Command).String
 var _ func(name string) log.Command = log.CommandNamed
@@ -1790,8 +1792,10 @@ type _ = log.Reader
 var _ func(_ *log.Reader) []byte = (*log.Reader).Ahead
 var _ func(_ *log.Reader) = (*log.Reader).Close
 var _ func(_ *log.Reader) log.Cursor = (*log.Reader).Cursor
+var _ func(_ *log.Reader) *log.Frame = (*log.Reader).Keep
 var _ func(_ *log.Reader, end log.Cursor) = (*log.Reader).MoveEnd
 var _ func(_ *log.Reader) (*log.Frame, error) = (*log.Reader).Next
+var _ func(_ *log.Reader, least int, most int) (frames *io.SectionReader, first log.Cursor, err error) = (*log.Reader).NextLong
 var _ func(_ *log.Reader, most int) (raw []byte, first log.Cursor, whole bool, err error) = (*log.Reader).NextRaw
 var _ func(_ *log.Reader, fn func()) (cancel func()) = (*log.Reader).OnAdvance
 var _ func(_ *log.Reader) []byte = (*log.Reader).Raw
@@ -2005,6 +2009,7 @@ var _ func(_ effect.Op) (first int, step int) = (effect.Op).NamesAt
 var _ func(_ effect.Op) bool = (effect.Op).OnlyDeletes
 var _ func(_ effect.Op) bool = (effect.Op).OnlyRemoves
 var _ func(_ effect.Op) string = (effect.Op).String
+var _ func(_ effect.Op) trait.Effect = (effect.Op).Traits
 var _ func() []effect.Op = effect.Ops
 var _ effect.Op = effect.PExpireAt
 var _ = map[bool]int{false: 0, effect.PExpireAt == 3: 1}
