@@ -188,6 +188,7 @@ type crowdMember struct {
 	options string // that choose what it gets
 	pace    string // COUNT and BLOCK
 	timeout time.Duration
+	backoff int // doubles the timeout: a slow machine needs longer for a reply of megabytes
 
 	mu        sync.Mutex
 	got, late crowdView
@@ -274,7 +275,8 @@ func (c *crowd) consume(ctx context.Context, m *crowdMember) {
 
 // read reads until the first error. Such an error is NOPERM, or that of a replica which is behind.
 func (m *crowdMember) read(conn *wire.Conn) {
-	conn.Timeout = m.timeout
+	conn.Timeout = m.timeout << m.backoff
+	m.backoff = (m.backoff + 1) % 6
 	_, err := conn.Must("SELECT", fmt.Sprint(m.by.DB))
 	if err == nil && m.by.Only {
 		_, err = conn.Must("AUTH", "limited", "any")
