@@ -38,7 +38,7 @@ func TestLogNamesWho(t *testing.T) {
 		`"CONFIG SET"` + app + `"timeout 77"`, `"CONFIG SET"` + app + `"archive-keep-time 1s masterauth \(redacted\)"`,
 		`"CONFIG SET"` + app + `"" result=ERR`, `"CONFIG SET"` + app + `"loglevel warning"`,
 		`"ACL DELUSER"` + app, `REPLICAOF` + app + `"NO ONE"`, `FAILOVER` + app,
-		`"failed login" user="nobody\\nforged" addr=127`, `"failed login" user=\* addr=127.0.0.1 more=81`,
+		`"failed login" user=\(redacted\) addr=127`, `"failed login" user=\* addr=127.0.0.1 more=81`,
 	} {
 		if n := len(regexp.MustCompile("msg=audit event="+want).FindAllString(text, -1)); n != 1 {
 			t.Errorf("%d lines match %s", n, want)
