@@ -142,8 +142,11 @@ func (x *receiver) greet(ctx context.Context, chunks bool) (err error) {
 	return err
 }
 
-// arrived is chunkReader.arrived.
-func (x *receiver) arrived(_ time.Time, compress bool) error {
+// arrived is chunkReader.arrived. A sign of life is an empty chunk, and no message.
+func (x *receiver) arrived(now time.Time, compress bool) error {
+	if now.Sub(x.reported) > roundsSilence/4 {
+		x.r.note(func(s *Status) { s.LastIO = now })
+	}
 	if compress == x.compress {
 		return nil
 	}
