@@ -145,8 +145,12 @@ func replying(t *testing.T, reply string) string {
 			if err != nil {
 				return
 			}
-			_, _ = io.WriteString(nc, reply)
-			defer nc.Close()
+			for requests := wire.NewConn(nc); err == nil; {
+				if _, err = requests.Read(); err == nil {
+					_, err = io.WriteString(nc, reply)
+				}
+			}
+			_ = nc.Close()
 		}
 	}()
 	return l.Addr().String()
