@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"bufio"
 	"bytes"
 	"encoding/json"
 	"fmt"
@@ -145,9 +146,9 @@ func replying(t *testing.T, reply string) string {
 			if err != nil {
 				return
 			}
-			for requests := wire.NewConn(nc); err == nil; {
-				if _, err = requests.Read(); err == nil {
-					_, err = io.WriteString(nc, reply)
+			for lines := bufio.NewScanner(nc); lines.Scan(); {
+				if strings.HasPrefix(lines.Text(), "*") {
+					_, _ = io.WriteString(nc, reply)
 				}
 			}
 			_ = nc.Close()
