@@ -1,6 +1,8 @@
 package server
 
 import (
+	"errors"
+
 	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/command"
@@ -31,10 +33,16 @@ func (h handler) Opened(c *resp.Conn) {
 }
 
 // Closed implements resp.Handler. It removes the session from everything that refers to it.
-func (h handler) Closed(c *resp.Conn, _ error) {
+func (h handler) Closed(c *resp.Conn, cause error) {
 	s, ok := c.Data.(*session)
 	if !ok {
 		return
+	}
+
+	// An undo outlasts its client, as after a Ctrl-C. A sign of life then finds the connection broken,
+	// which must not end the undo as CLIENT KILL does.
+	if s.jobRuns && s.signsOfLife.on && !errors.Is(cause, resp.ErrClosed) {
+		s.work.setCancel(nil)
 	}
 
 	h.srv.clients.remove(s)
