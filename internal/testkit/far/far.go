@@ -17,10 +17,12 @@ import (
 	"github.com/kevydb/kevy/internal/bench/distance"
 )
 
-// The types of package distance.
 type (
-	Proxy  = distance.Proxy
-	Link   = distance.Link
+	// Proxy stands between clients and a server.
+	Proxy = distance.Proxy
+	// Link is the delay and the limits of a Proxy.
+	Link = distance.Link
+	// Counts is what has passed a Proxy.
 	Counts = distance.Counts
 )
 
