@@ -173,3 +173,18 @@ func TestUsersOfTheChart(t *testing.T) {
 		has(t, c.Try("FLUSHALL").Flat(), "NOPERM")
 	}
 }
+
+// A check that compares each prefix with each pattern would take minutes here.
+func TestManyPrefixesAndPatterns(t *testing.T) {
+	_, c := serve(t)
+	user, follow := strings.Fields("ACL SETUSER app on nopass +@all"), []string{"FEED.FOLLOW", "@0"}
+	for i := range 30_000 {
+		user = append(user, fmt.Sprintf("~app%d:*", i))
+		follow = append(follow, "PREFIX", fmt.Sprintf("app%d:", i))
+	}
+	c.Do(user...)
+	c.Lines("AUTH app any", "SET app29999:k mine")
+	if got := c.Do(follow...).Flat(); !strings.Contains(got, "mine") {
+		t.Error(got)
+	}
+}
