@@ -63,7 +63,7 @@ func (u *undoTool) byFieldAdvice(r *undoReply) string {
 }
 
 // overwrittenAdvice says how to check what others have overwritten. It offers no further undo,
-// because the merge counts these changes as taken back.
+// because the merge has marked these changes as undone.
 func (u *undoTool) overwrittenAdvice(r *undoReply) string {
 	if len(r.FirstOverwritten) == 0 {
 		return ""

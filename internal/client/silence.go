@@ -9,7 +9,7 @@ import (
 )
 
 // A time limit of this package counts silence: the time in which no byte moves. A large reply over
-// a slow link takes as long as it takes, and asking again would only begin it anew.
+// a slow link must not time out, because a retry would restart the transfer.
 
 // LongSilence is the usual limit for DoLong.
 const LongSilence = time.Minute

@@ -144,11 +144,11 @@ const (
 	storesResult                          // the same, but without a result it removes the key and sends "del"
 	makesKey                              // the same, and Redis sends "new" even if the key existed
 	alsoReads                             // it is a write for which Redis counts missing keys as misses
-	pushesFirst                           // it moves an element, and tells of the push before the pop
+	pushesFirst                           // it sends the push event before the pop event
 	aboutDeadline                         // a changed deadline is its purpose, and so an event
 	aboutPosition                         // the same for the last ID of a stream or a consumer group
 	trimsStream                           // the entries that it deletes count as trimmed
-	hasNoConsumer                         // the owner that it gives to pending entries is no new consumer
+	hasNoConsumer                         // assigning pending entries creates no consumer
 	silent                                // it has no event
 )
 

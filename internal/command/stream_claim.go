@@ -106,7 +106,7 @@ func streamNumber(b []byte, text errorText) (int64, errorText) {
 
 var xclaimGrammar = option.New("IDLE ms", "TIME unix-ms", "RETRYCOUNT count", "FORCE", "JUSTID", "LASTID id")
 
-// parse parses min-idle id... [options]. The options begin with the first argument that is no ID.
+// parse parses min-idle id... [options]. The options begin at the first argument that is not an ID.
 func (o *claimOptions) parse(c *Ctx) (bad errorText) {
 	*o = claimOptions{time: c.Now, retry: -1}
 	o.minIdle, bad = streamNumber(c.Args[4], msgClaimMinIdle)
@@ -138,7 +138,7 @@ func (o *claimOptions) parse(c *Ctx) (bad errorText) {
 	}
 	o.force, o.justID = r.Has("FORCE"), r.Has("JUSTID")
 
-	// A delivery before 1970 or in the future is no error. It counts as now.
+	// A negative or future delivery time is replaced by the current time.
 	if uint64(o.time) > uint64(c.Now) {
 		o.time = c.Now
 	}

@@ -33,7 +33,7 @@ type unsafeKeys struct {
 // keyChange is the hash of a key, in any database, and the offset of the group that changes it.
 type keyChange struct{ hash, group uint64 }
 
-// follow starts anew with each generation. The one before it was safe when it ended.
+// follow resets the list when the generation changes. All frames of an ended generation are safe.
 func (u *unsafeKeys) follow(l *log.Log) {
 	if generation := l.Generation(); u.log != l || u.generation != generation {
 		*u = unsafeKeys{safe: u.safe, log: l, generation: generation}

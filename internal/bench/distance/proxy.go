@@ -128,7 +128,7 @@ func (p *Proxy) Cut() {
 }
 
 // Lose turns all connections into black holes, as a NAT does that has forgotten them. Neither side
-// is told. New connections work.
+// gets a FIN or RST. New connections are not affected.
 func (p *Proxy) Lose() {
 	p.locked(func() {
 		for f := range p.flows {

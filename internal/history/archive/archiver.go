@@ -74,7 +74,7 @@ type Options struct {
 	// the directory continues a history in Store.
 	Folder   Store
 	Interval time.Duration // time between passes; 0 means one minute
-	// StopTime returns how long a stop may take: see steps.go. nil means that there is no limit.
+	// StopTime returns the shutdown timeout (see steps.go). nil means no timeout.
 	StopTime func() time.Duration
 	// KeepTime is the age up to which every point stays restorable. KeepSets is the smallest number
 	// of snapshot sets to keep. If both are 0, nothing is removed.

@@ -37,7 +37,7 @@ func (c *Client) At(args [][]byte, cmd *command.Command) (Question, error) {
 	args = longcopy.CloneArgs(args[2:])
 
 	// The names of deleted keys are secret, unlike present ones. Even EXISTS, which a rule such as
-	// %W~log:* allows, would show them. The number of keys is no secret.
+	// %W~log:* allows, would show them. The key count is not restricted.
 	which := selectionOf(c.DB, cmd, args)
 	if mayRead := c.Viewer(c.DB).MayUse; mayRead != nil && cmd.Name != "dbsize" {
 		if slices.ContainsFunc(which.Keys, func(key []byte) bool { return !mayRead(key) }) {

@@ -122,7 +122,7 @@ func (l *lap) advance(r *history.Compared, total uint64) (share float64) {
 		return 0
 	case l.shard < l.dir.Shards(): // the rest of the log may have a key that the set lacks
 		return float64(l.keys) / float64(total+1)
-	case total == 0 || len(l.skipped) == 0: // total also counts what is no key, such as a library
+	case total == 0 || len(l.skipped) == 0: // total also counts function libraries
 		return 1
 	}
 	return float64(l.keys) / float64(total)

@@ -14,6 +14,6 @@
 //
 // # Who can write
 //
-// age does not say who has encrypted a file: anybody with the public key can. So kevy never shows
+// age does not authenticate the sender: the public key is enough to encrypt. So kevy never shows
 // or stores the public key.
 package vault
