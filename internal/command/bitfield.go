@@ -3,6 +3,7 @@ package command
 import (
 	"encoding/binary"
 
+	"github.com/kevydb/kevy/internal/base/option"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
@@ -30,53 +31,47 @@ type fieldOp struct {
 	overflow int
 }
 
+var (
+	bitfieldReadGrammar = option.New("GET type offset", "OVERFLOW mode")
+	bitfieldGrammar     = bitfieldReadGrammar.With("SET type offset value", "INCRBY type offset increment")
+)
+
 // parseBitField appends the operations of BITFIELD to ops. With readOnly it refuses all but GET.
 func parseBitField(c *Ctx, ops []fieldOp, readOnly bool) (_ []fieldOp, bad errorText) {
-	overflow, writes := overflowWrap, false
-	for args := c.Args[2:]; len(args) > 0; {
-		op := fieldOp{overflow: overflow}
-		need := 4
-		switch {
-		case isWord(args[0], "get") && len(args) >= 3:
-			op.verb, need = 'g', 3
-		case isWord(args[0], "set") && len(args) >= 4:
-			op.verb = 's'
-		case isWord(args[0], "incrby") && len(args) >= 4:
-			op.verb = 'i'
-		case isWord(args[0], "overflow") && len(args) >= 2:
-			if overflow, bad = parseOverflow(args[1]); bad != "" {
-				return nil, bad
-			}
-			args = args[2:]
+	mode, writes := overflowWrap, false
+	r := bitfieldGrammar.Read(c.Args[2:])
+	for bad == "" && r.Next() {
+		if r.Word == "OVERFLOW" {
+			mode, bad = parseOverflow(r.Values[0])
 			continue
-		default:
-			return nil, msgSyntax
 		}
-
-		var ok bool
-		op.typeName = args[1]
-		if op.t, ok = state.ParseBitType(args[1]); !ok {
-			return nil, msgBitType
-		}
-		if op.off, bad = c.bitOffset(args[2], op.t.Bits); bad != "" {
-			return nil, bad
-		}
-
-		if need == 4 {
-			writes = true
-			if op.off+int64(op.t.Bits) > state.MaxBits {
-				return nil, msgBitOffset
-			}
-			if op.value, bad = intArg(args[3]); bad != "" {
-				return nil, bad
-			}
-		}
-		ops, args = append(ops, op), args[need:]
+		var op fieldOp
+		op, bad = parseFieldOp(c, r.Word, r.Values)
+		op.overflow = mode
+		ops = append(ops, op)
+		writes = writes || op.verb != 'g'
 	}
-	if writes && readOnly {
-		return nil, msgBitReadOnly
+	if bad = endOfOptions(&r, bad); bad == "" && readOnly && writes {
+		bad = msgBitReadOnly
 	}
-	return ops, ""
+	return ops, bad
+}
+
+// parseFieldOp parses the values of GET, SET or INCRBY. word is in upper case.
+func parseFieldOp(c *Ctx, word string, values [][]byte) (o fieldOp, bad errorText) {
+	t, ok := state.ParseBitType(values[0])
+	if !ok {
+		return o, msgBitType
+	}
+	o = fieldOp{verb: word[0] - 'A' + 'a', t: t, typeName: values[0]}
+	if o.off, bad = c.bitOffset(values[1], t.Bits); bad != "" || o.verb == 'g' {
+		return o, bad
+	}
+	if o.off+int64(t.Bits) > state.MaxBits {
+		return o, msgBitOffset
+	}
+	o.value, bad = intArg(values[2])
+	return o, bad
 }
 
 func parseOverflow(b []byte) (int, errorText) {
@@ -229,14 +224,8 @@ func (o *fieldOp) apply(old int64) (value, reply int64, fits bool) {
 // bitfieldKeyFlags returns the flags of BITFIELD's key. A request with only GET and OVERFLOW reads
 // the key.
 func bitfieldKeyFlags(args [][]byte) []string {
-	for i := 2; i < len(args); {
-		left := len(args) - 1 - i
-		switch {
-		case isWord(args[i], "get") && left >= 2:
-			i += 3
-		case isWord(args[i], "overflow") && left >= 1:
-			i += 2
-		default:
+	for r := bitfieldReadGrammar.Read(args[min(2, len(args)):]); len(r.Rest) > 0; {
+		if !r.Next() {
 			return []string{"RW", "access", "update"}
 		}
 	}

@@ -1,8 +1,6 @@
 package command
 
 import (
-	"math"
-
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
@@ -167,7 +165,7 @@ func planHIncrBy(c *Ctx) {
 	} else {
 		f.Deadline = state.NoDeadline
 	}
-	if (by < 0 && old < 0 && by < math.MinInt64-old) || (by > 0 && old > 0 && by > math.MaxInt64-old) {
+	if sumOverflows(old, by) {
 		c.W.Error(msgOverflow)
 		return
 	}

@@ -100,6 +100,19 @@ func endOfOptions(r *option.Reader, bad errorText) errorText {
 	return bad
 }
 
+// seekOption advances to the next option with a keyword, and reports whether there is one. It skips
+// unknown words, and other options together with their values.
+func seekOption(r *option.Reader, word string) bool {
+	for len(r.Rest) > 0 {
+		if !r.Next() {
+			r.Rest = r.Rest[1:]
+		} else if r.Word == word {
+			return true
+		}
+	}
+	return false
+}
+
 // intAtLeast parses an integer. tooSmall is the error for one below least.
 func intAtLeast(b []byte, least int64, tooSmall errorText) (int64, errorText) {
 	n, bad := intArg(b)

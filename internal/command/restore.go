@@ -4,6 +4,7 @@ import (
 	"errors"
 	"math"
 
+	"github.com/kevydb/kevy/internal/base/option"
 	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
@@ -24,33 +25,23 @@ type restoreOptions struct {
 	idle, freq        int64
 }
 
+var restoreGrammar = option.New("REPLACE", "ABSTTL", "IDLETIME seconds", "FREQ frequency").Either("IDLETIME", "FREQ")
+
 func parseRestore(args [][]byte) (o restoreOptions, bad errorText) {
 	o.idle, o.freq = -1, -1
-	for i := 0; i < len(args); i++ {
-		more := i+1 < len(args)
-		switch {
-		case isWord(args[i], "replace"):
-			o.replace = true
-		case isWord(args[i], "absttl"):
-			o.absolute = true
-		case isWord(args[i], "idletime") && more && o.freq == -1:
-			i++
-			if o.idle, bad = intArg(args[i]); bad == "" && o.idle < 0 {
-				bad = msgRestoreIdle
-			}
-		case isWord(args[i], "freq") && more && o.idle == -1:
-			i++
-			if o.freq, bad = intArg(args[i]); bad == "" && (o.freq < 0 || o.freq > 255) {
+	r := restoreGrammar.Read(args)
+	for bad == "" && r.Next() {
+		switch r.Word {
+		case "IDLETIME":
+			o.idle, bad = intAtLeast(r.Values[0], 0, msgRestoreIdle)
+		case "FREQ":
+			if o.freq, bad = intAtLeast(r.Values[0], 0, msgRestoreFreq); o.freq > math.MaxUint8 {
 				bad = msgRestoreFreq
 			}
-		default:
-			bad = msgSyntax
-		}
-		if bad != "" {
-			return o, bad
 		}
 	}
-	return o, ""
+	o.replace, o.absolute = r.Has("REPLACE"), r.Has("ABSTTL")
+	return o, endOfOptions(&r, bad)
 }
 
 // planRestore plans RESTORE and RESTORE-ASKING: the effects that create the value in a payload of

@@ -3,6 +3,7 @@ package command
 import (
 	"math"
 
+	"github.com/kevydb/kevy/internal/base/option"
 	"github.com/kevydb/kevy/state"
 )
 
@@ -19,38 +20,45 @@ type setCard struct {
 	approx bool // estimate with a HyperLogLog
 }
 
+var (
+	cardGrammar       = option.New("LIMIT limit")
+	approxCardGrammar = option.New("APPROX", "LIMIT limit")
+)
+
 // parseSetCard parses numkeys key [key ...] [APPROX] [LIMIT n]. APPROX is an option only if
 // mayEstimate is true.
 func parseSetCard(c *Ctx, mayEstimate bool) (o setCard, ok bool) {
-	numKeys, ok := ParseInt(c.Args[1])
-	switch {
-	case !ok || numKeys < 1:
-		c.W.Error(msgCardKeys)
-		return o, false
-	case numKeys > int64(len(c.Args)-2):
-		c.W.Error(msgCardArgs)
-		return o, false
+	grammar := cardGrammar
+	if mayEstimate {
+		grammar = approxCardGrammar
 	}
+	bad := o.parse(c.Args[1:], grammar)
+	if bad != "" {
+		c.W.Error(bad)
+	}
+	return o, bad == ""
+}
 
-	o.keys = c.Args[2 : 2+numKeys]
-	for options := c.Args[2+numKeys:]; len(options) > 0; options = options[1:] {
-		switch {
-		case isWord(options[0], "limit") && len(options) > 1:
-			options = options[1:]
-			limit, ok := ParseInt(options[0])
+func (o *setCard) parse(args [][]byte, grammar option.Grammar) errorText {
+	n, ok := ParseInt(args[0])
+	switch {
+	case !ok || n < 1:
+		return msgCardKeys
+	case n >= int64(len(args)):
+		return msgCardArgs
+	}
+	r := grammar.Read(args[1+n:])
+	for r.Next() {
+		if r.Word == "LIMIT" {
+			limit, ok := ParseInt(r.Values[0])
 			if !ok || limit < 0 {
-				c.W.Error(msgCardLimit)
-				return o, false
+				return msgCardLimit
 			}
 			o.limit = int(min(limit, math.MaxInt))
-		case isWord(options[0], "approx") && mayEstimate:
-			o.approx = true
-		default:
-			c.W.Error(msgSyntax)
-			return o, false
 		}
 	}
-	return o, true
+	o.keys, o.approx = args[1:1+n], r.Has("APPROX")
+	return endOfOptions(&r, "")
 }
 
 func planSInterCard(c *Ctx) {

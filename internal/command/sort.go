@@ -60,20 +60,9 @@ func parseSort(args [][]byte, readOnly bool) (o sortOptions, bad errorText) {
 // sortKeys finds the keys of SORT: the first argument, and the key after the last STORE.
 func sortKeys(args [][]byte, pos []int) ([]int, bool) {
 	pos = append(pos, 1)
-	store := 0
-	for i := 2; i < len(args); i++ {
-		switch {
-		case isWord(args[i], "limit"):
-			i += 2
-		case isWord(args[i], "get"), isWord(args[i], "by"):
-			i++
-		case isWord(args[i], "store") && i+1 < len(args):
-			i++
-			store = i
-		}
-	}
-	if store > 0 {
-		pos = append(pos, store)
+	n := len(pos)
+	for r := sortGrammar.Read(args[min(2, len(args)):]); seekOption(&r, "STORE"); {
+		pos = append(pos[:n], len(args)-len(r.Rest)-1)
 	}
 	return pos, true
 }

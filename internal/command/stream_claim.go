@@ -296,6 +296,30 @@ func (o *autoClaimOptions) parse(args [][]byte) (bad errorText) {
 	return endOfOptions(&r, bad)
 }
 
+// scan claims idle entries and collects deleted ones, as far as COUNT allows. It returns the first
+// pending ID that it has not examined, or 0-0 if there is none.
+func (o *autoClaimOptions) scan(r *claimRun) (next state.StreamID) {
+	const examinedPerCount = 10
+	now, skipped := r.c.Now, int64(0)
+	r.g.EachPending(o.from, func(p state.Nack) bool {
+		switch taken := int64(r.n + len(r.gone)); {
+		case taken == o.count || taken+skipped == examinedPerCount*o.count:
+			next = p.ID
+			return false
+		case !r.s.Has(p.ID):
+			r.gone = append(r.gone, p.ID)
+		case o.minIdle > 0 && now-p.Time < o.minIdle:
+			skipped++
+		case o.justID:
+			r.claim(p.ID, now, p.Count)
+		default:
+			r.claim(p.ID, now, oneMore(p.Count))
+		}
+		return true
+	})
+	return next
+}
+
 // planXAutoClaim plans XAUTOCLAIM key group consumer min-idle start [COUNT n] [JUSTID].
 func planXAutoClaim(c *Ctx) {
 	var o autoClaimOptions
@@ -309,32 +333,9 @@ func planXAutoClaim(c *Ctx) {
 	}
 	r := newClaimRun(c, s, g, g.LastID(), o.justID)
 
-	// As in Redis, one call examines at most ten times as many entries as it may claim.
-	count, attempts := o.count, o.count*10
-	var next state.StreamID
 	c.W.Array(3)
 	start := len(c.W.Buf)
-	g.EachPending(o.from, func(p state.Nack) bool {
-		if attempts == 0 || count == 0 {
-			next = p.ID
-			return false
-		}
-		attempts--
-		switch {
-		case !s.Has(p.ID):
-			r.gone = append(r.gone, p.ID)
-			count--
-		case o.minIdle > 0 && c.Now-p.Time < o.minIdle:
-		default:
-			if !o.justID {
-				p.Count = oneMore(p.Count)
-			}
-			r.claim(p.ID, c.Now, p.Count)
-			count--
-		}
-		return true
-	})
-
+	next := o.scan(&r)
 	arrayFrom(c.W, start, r.n)
 	insertID(c.W, start, next)
 	c.W.Array(len(r.gone))

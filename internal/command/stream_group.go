@@ -2,8 +2,10 @@ package command
 
 import (
 	"bytes"
+	"cmp"
 	"strconv"
 
+	"github.com/kevydb/kevy/internal/base/option"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
@@ -278,51 +280,48 @@ type pendingOptions struct {
 	consumer       []byte
 }
 
+var xpendingGrammar = option.New("IDLE ms")
+
 func (o *pendingOptions) parse(args [][]byte) (bad errorText) {
-	at := 3
-	if isWord(args[3], "idle") {
-		if o.minIdle, bad = intArg(args[4]); bad != "" {
-			return bad
-		}
-		if len(args) < 8 {
-			return msgSyntax
-		}
-		at = 5
+	r := xpendingGrammar.Read(args[3:])
+	switch n := len(r.Rest); {
+	case n == 0:
+		return ""
+	case n < 3 || n > 6:
+		return msgSyntax
+	case r.Next():
+		o.minIdle, bad = intArg(r.Values[0])
 	}
-	if o.count, bad = intArg(args[at+2]); bad != "" {
-		return bad
+	return cmp.Or(bad, o.parseRange(r.Rest))
+}
+
+// parseRange parses start end count [consumer], and ignores any further words.
+func (o *pendingOptions) parseRange(args [][]byte) errorText {
+	if len(args) < 3 {
+		return msgSyntax
 	}
-	if o.from, bad = streamStartArg(args[at]); bad != "" {
-		return bad
+	var badStart, badEnd, badCount errorText
+	o.from, badStart = streamStartArg(args[0])
+	o.to, badEnd = streamEndArg(args[1])
+	o.count, badCount = intArg(args[2])
+	if len(args) > 3 {
+		o.consumer = args[3]
 	}
-	if o.to, bad = streamEndArg(args[at+1]); bad != "" {
-		return bad
-	}
-	if at+3 < len(args) {
-		o.consumer = args[at+3]
-	}
-	return ""
+	return cmp.Or(badCount, badStart, badEnd)
 }
 
 // planXPending plans XPENDING key group [[IDLE ms] start end count [consumer]].
 func planXPending(c *Ctx) {
-	n := len(c.Args)
-	if n != 3 && (n < 6 || n > 9) {
-		c.W.Error(msgSyntax)
-		return
-	}
 	var o pendingOptions
-	if n > 3 {
-		if bad := o.parse(c.Args); bad != "" {
-			c.W.Error(bad)
-			return
-		}
+	if bad := o.parse(c.Args); bad != "" {
+		c.W.Error(bad)
+		return
 	}
 	_, g, ok := c.streamGroup(c.Args[1], c.Args[2])
 	if !ok {
 		return
 	}
-	if n == 3 {
+	if len(c.Args) == 3 {
 		replyPending(c.W, g)
 		return
 	}

@@ -106,21 +106,15 @@ func (o *streamRead) parseStreams(c *Ctx, at int) errorText {
 // streamKeys finds the keys of XREAD and XREADGROUP. Like Redis, it finds them even if the planner
 // will reply an error.
 func streamKeys(args [][]byte, pos []int) ([]int, bool) {
-	for i := 1; i < len(args); i++ {
-		switch {
-		case isWord(args[i], "block"), isWord(args[i], "count"), isWord(args[i], "claim"):
-			i++
-		case isWord(args[i], "group"):
-			i += 2
-		case isWord(args[i], "streams"):
-			n := (len(args) - i - 1) / 2
-			for k := range n {
-				pos = append(pos, i+1+k)
-			}
-			return pos, n > 0
-		}
+	r := xreadGrammar.Read(args[1:])
+	if !seekOption(&r, "STREAMS") {
+		return pos, false
 	}
-	return pos, false
+	n := len(r.Values) + len(r.Rest)
+	for i := range n / 2 {
+		pos = append(pos, len(args)-n+i)
+	}
+	return pos, n >= 2
 }
 
 // open finds the streams and groups, and parses the IDs. It returns false if it has replied an

@@ -27,6 +27,9 @@ func planDecrBy(c *Ctx) {
 	}
 }
 
+// sumOverflows reports whether a+b is outside int64. A sum that wraps is on the wrong side of a.
+func sumOverflows(a, b int64) bool { return (a+b < a) != (b < 0) }
+
 // incrBy plans an addition to an integer. A missing key counts as 0. The key keeps its deadline.
 func incrBy(c *Ctx, by int64) {
 	e, ok := c.Lookup(c.Args[1])
@@ -41,7 +44,7 @@ func incrBy(c *Ctx, by int64) {
 			return
 		}
 	}
-	if (by < 0 && old < 0 && by < math.MinInt64-old) || (by > 0 && old > 0 && by > math.MaxInt64-old) {
+	if sumOverflows(old, by) {
 		c.W.Error(msgOverflow)
 		return
 	}

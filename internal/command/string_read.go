@@ -1,6 +1,7 @@
 package command
 
 import (
+	"github.com/kevydb/kevy/internal/base/option"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
@@ -58,19 +59,19 @@ type getExOptions struct {
 	expiry  expiry
 }
 
+var getexGrammar = withExpiry(option.New(), "PERSIST")
+
 // parseGetEx parses GETEX key [EX|PX|EXAT|PXAT n | PERSIST].
 func parseGetEx(args [][]byte) (o getExOptions, bad errorText) {
-	for i := 2; i < len(args); i++ {
-		switch {
-		case isWord(args[i], "persist") && !o.expiry.set:
+	r := getexGrammar.Read(args[2:])
+	for r.Next() {
+		if r.Word == "PERSIST" {
 			o.persist = true
-		case !o.persist && o.expiry.parseWord(args, i):
-			i++
-		default:
-			return o, msgSyntax
+		} else {
+			o.expiry = expiryOption(r.Word, r.Values[0])
 		}
 	}
-	return o, ""
+	return o, endOfOptions(&r, "")
 }
 
 func planGetEx(c *Ctx) {

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"github.com/kevydb/kevy/internal/base/option"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
@@ -17,30 +18,6 @@ type setOptions struct {
 	cond       condition
 }
 
-// parseWord parses EX, PX, EXAT or PXAT at args[i], with the number after it. As in Redis, a second
-// such option is accepted only if it is the same word.
-func (x *expiry) parseWord(args [][]byte, i int) bool {
-	var y expiry
-	switch word := args[i]; {
-	case isWord(word, "ex"):
-		y = expiry{unit: unitSeconds}
-	case isWord(word, "px"):
-		y = expiry{unit: unitMillis}
-	case isWord(word, "exat"):
-		y = expiry{unit: unitSeconds, absolute: true}
-	case isWord(word, "pxat"):
-		y = expiry{unit: unitMillis, absolute: true}
-	default:
-		return false
-	}
-	if i+1 >= len(args) || (x.set && (x.unit != y.unit || x.absolute != y.absolute)) {
-		return false
-	}
-	y.set, y.arg = true, args[i+1]
-	*x = y
-	return true
-}
-
 // parseSet parses the arguments of SET:
 //
 //	SET key value [NX|XX|IFEQ value|IFNE value|IFDEQ digest|IFDNE digest] [GET]
@@ -51,39 +28,56 @@ func parseSet(args [][]byte) (o setOptions, bad errorText) {
 	return o, bad
 }
 
-// parseSetOptions parses the options of SET or, if set is false, those of MSETEX, which has fewer.
-func parseSetOptions(args [][]byte, set bool) (o setOptions, bad errorText) {
-	for i := 0; i < len(args); i++ {
-		switch word := args[i]; {
-		case isWord(word, "nx") && !o.onlyOld:
-			o.onlyNew = true
-		case isWord(word, "xx") && !o.onlyNew:
-			o.onlyOld = true
-		case set && isWord(word, "get"):
-			o.get = true
-		case set && o.parseCondition(args, i):
-			i++
-		case isWord(word, "keepttl") && !o.expiry.set:
-			o.keepTTL = true
-		case !o.keepTTL && o.expiry.parseWord(args, i):
-			i++
-		default:
-			return o, msgSyntax
-		}
-	}
-	return o, ""
+var (
+	msetexGrammar = withExpiry(option.New("NX", "XX").Either("NX", "XX"), "KEEPTTL")
+	setGrammar    = withExpiry(option.New("NX", "XX", "IFEQ value", "IFNE value", "IFDEQ digest", "IFDNE digest", "GET"),
+		"KEEPTTL").Either("NX", "XX").Either("IFEQ", "IFNE", "IFDEQ", "IFDNE")
+)
+
+// withExpiry adds EX, PX, EXAT, PXAT and one other keyword to a grammar. They exclude each other.
+func withExpiry(g option.Grammar, other string) option.Grammar {
+	return g.With("EX seconds", "PX ms", "EXAT unix-seconds", "PXAT unix-ms", other).
+		Either("EX", "PX", "EXAT", "PXAT", other)
 }
 
-// parseCondition parses the condition at args[i], with the operand after it.
-func (o *setOptions) parseCondition(args [][]byte, i int) bool {
-	x, ok := conditionWord(args[i])
-	if !ok || i+1 >= len(args) || o.onlyNew || o.onlyOld ||
-		o.cond.set && (x.digest != o.cond.digest || x.differ != o.cond.differ) {
-		return false
+// expiryOption returns the expiry that EX, PX, EXAT or PXAT gives. It does not check the value.
+func expiryOption(word string, value []byte) expiry {
+	x := expiry{set: true, absolute: word == "EXAT" || word == "PXAT", unit: unitSeconds, arg: value}
+	if word == "PX" || word == "PXAT" {
+		x.unit = unitMillis
 	}
-	x.arg = args[i+1]
-	o.cond = x
-	return true
+	return x
+}
+
+// parseSetOptions parses the options of SET or, if set is false, those of MSETEX, which has fewer.
+func parseSetOptions(args [][]byte, set bool) (o setOptions, bad errorText) {
+	grammar := msetexGrammar
+	if set {
+		grammar = setGrammar
+	}
+	r := grammar.Read(args)
+	for r.Next() {
+		switch r.Word {
+		case "NX":
+			o.onlyNew = true
+		case "XX":
+			o.onlyOld = true
+		case "IFEQ", "IFNE", "IFDEQ", "IFDNE":
+			// The grammar cannot express this exclusion, because NX or XX may follow a condition.
+			if o.onlyNew || o.onlyOld {
+				return o, msgSyntax
+			}
+			o.cond, _ = conditionWord([]byte(r.Word))
+			o.cond.arg = r.Values[0]
+		case "GET":
+			o.get = true
+		case "KEEPTTL":
+			o.keepTTL = true
+		default:
+			o.expiry = expiryOption(r.Word, r.Values[0])
+		}
+	}
+	return o, endOfOptions(&r, "")
 }
 
 // setKeyFlags returns the flags of SET's key. SET reads the key only with GET or a condition.

@@ -1,12 +1,12 @@
 package command
 
 import (
+	"bytes"
 	"math"
 
 	"github.com/kevydb/kevy/internal/base/option"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
-	"github.com/kevydb/kevy/state"
 )
 
 // zaddOptions are the options of ZADD, ZINCRBY and GEOADD.
@@ -20,10 +20,20 @@ var zaddGrammar = option.New("NX", "XX", "GT", "LT", "CH", "INCR")
 func parseZAdd(args [][]byte) (o zaddOptions, pairs [][]byte, bad errorText) {
 	r := zaddGrammar.Read(args)
 	for r.Next() {
-		// No option has values.
-	}
-	if r.Word != "" {
-		o = zaddOptions{r.Has("NX"), r.Has("XX"), r.Has("GT"), r.Has("LT"), r.Has("CH"), r.Has("INCR")}
+		switch r.Word {
+		case "NX":
+			o.nx = true
+		case "XX":
+			o.xx = true
+		case "GT":
+			o.gt = true
+		case "LT":
+			o.lt = true
+		case "CH":
+			o.ch = true
+		case "INCR":
+			o.incr = true
+		}
 	}
 	switch n := len(r.Rest); {
 	case n == 0 || n%2 != 0:
@@ -88,141 +98,118 @@ func (o *zaddOptions) condition() log.Condition {
 	return log.NoCondition
 }
 
-// runZAdd plans a ZADD of items on the command's key, and replies.
+// refuses reports whether the options keep a member from taking a score. GT and LT let NaN pass,
+// so that the caller reports it.
+func (o *zaddOptions) refuses(present bool, old, score float64) bool {
+	if !present {
+		return o.xx
+	}
+	return o.nx || (o.gt && score <= old) || (o.lt && score >= old)
+}
+
+// zaddDraft tracks the changes of one ZADD, which may name a member several times.
+type zaddDraft struct {
+	items   []scored
+	changes []scoreChange // Each item has one, at the same position.
+	names   nameTable     // It finds a member's last change, and is nil for few items.
+}
+
+// scoreChange marks the item that changed a member last. It is zero for all other items.
+type scoreChange struct {
+	stored  float64 // The member had this score before the command.
+	created bool    // The member was absent before the command.
+	last    bool
+}
+
+// lastChange returns the position of the last item before i that changed the same member, or -1. It
+// also returns the member's slot if there is a name table.
+func (d *zaddDraft) lastChange(i int) (int, *nameSlot) {
+	member := d.items[i].member
+	if d.names != nil {
+		slot := d.names.slot(member, func(k int) []byte { return d.items[k].member })
+		return int(slot.item) - 1, slot
+	}
+	for k := range i {
+		if d.changes[k].last && bytes.Equal(d.items[k].member, member) {
+			return k, nil
+		}
+	}
+	return -1, nil
+}
+
+// netChanges filters items in place. It keeps the final scores that are not already stored.
+func netChanges(items []scored, changes []scoreChange) []scored {
+	n := 0
+	for i, item := range items {
+		if x := changes[i]; x.last && (x.created || x.stored != item.score) {
+			items[n] = item
+			n++
+		}
+	}
+	return items[:n]
+}
+
+// runZAdd plans a ZADD of items on the command's key, and replies. It overwrites items.
+// REQUIRES: with INCR there is one item.
 func runZAdd(c *Ctx, o zaddOptions, items []scored) {
 	key := c.Args[1]
 	z, found, ok := peekZSet(c, key)
 	if !ok {
 		return
 	}
-
-	p := zaddPlan{o: o, z: &z, found: found}
-	if !found && o.xx {
-		items = nil
-	}
+	var few [fewNames]scoreChange
+	d := zaddDraft{items: items, changes: few[:]}
 	if len(items) > fewNames {
-		p.seen = newNameTable(len(items))
+		d.changes, d.names = make([]scoreChange, len(items)), newNameTable(len(items))
 	}
+
+	count, accepted := 0, false
 	for i := range items {
-		if !p.add(items, i) {
+		item := &items[i]
+		previous, slot := d.lastChange(i)
+		old, present := 0.0, previous >= 0
+		if present {
+			old = items[previous].score
+		} else if found {
+			old, present = z.Score(item.member)
+		}
+		if o.incr && present {
+			item.score += old
+		}
+		if accepted = !o.refuses(present, old, item.score); !accepted || (present && item.score == old) {
+			continue
+		}
+		if math.IsNaN(item.score) {
 			c.W.Error(msgScoreNaN)
 			return
 		}
+
+		count += boolInt(!present || o.ch)
+		d.changes[i] = scoreChange{stored: old, created: !present, last: true}
+		if previous >= 0 {
+			d.changes[i], d.changes[previous] = d.changes[previous], scoreChange{}
+		}
+		if slot != nil {
+			slot.item = uint32(i + 1)
+		}
 	}
 
-	if p.changed > 0 {
-		c.DropExpired(key)
-		e := zsetPieces{c: c, key: key, op: effect.ZAdd}
-		for i := range items {
-			if !math.IsNaN(items[i].score) {
-				e.add(c.scoreText(items[i].score), items[i].member)
-			}
+	if writes := netChanges(items, d.changes); len(writes) > 0 {
+		if !found {
+			c.DropExpired(key)
 		}
-		e.end()
+		emitScored(c, key, writes)
 		c.nameCondition(o.condition())
 	}
-
-	if o.incr {
+	switch {
+	case !o.incr:
+		c.W.Int(int64(count))
+	case accepted:
 		c.nameEvent("zincr")
-	}
-	switch {
-	case o.incr && p.processed > 0:
-		c.W.Double(p.last)
-	case o.incr:
+		c.W.Double(items[0].score)
+	default:
 		c.W.Null()
-	case o.ch:
-		c.W.Int(int64(p.added + p.updated))
-	default:
-		c.W.Int(int64(p.added))
 	}
-}
-
-// zaddPlan decides what each item of a ZADD does, in order. An item that changes nothing gets the
-// score NaN and is not logged. So does an item that a later one for the same member replaces.
-type zaddPlan struct {
-	o     zaddOptions
-	z     *state.ZSet
-	found bool
-	seen  nameTable // last item of each member, if the command has many items
-
-	added, updated, processed int
-	changed                   int // number of items whose score must be logged
-	last                      float64
-}
-
-// add decides about item i, after all items before it. It returns false if the new score would be
-// NaN.
-func (p *zaddPlan) add(items []scored, i int) bool {
-	it := &items[i]
-	before, slot := p.before(items, i)
-	cur, exists := 0.0, false
-	stored, inState := 0.0, false
-	if p.found {
-		stored, inState = p.z.Score(it.member)
-		cur, exists = stored, inState
-	}
-	if before >= 0 {
-		cur, exists = items[before].score, true
-	}
-
-	score := it.score
-	it.score = math.NaN()
-	switch {
-	case exists && p.o.nx || !exists && p.o.xx:
-		return true
-	case exists && p.o.incr:
-		if score += cur; math.IsNaN(score) {
-			return false
-		}
-	}
-	if exists && (p.o.lt && score >= cur || p.o.gt && score <= cur) {
-		return true
-	}
-
-	p.processed++
-	p.last = score
-	switch {
-	case !exists:
-		p.added++
-	case score != cur:
-		p.updated++
-	default:
-		return true
-	}
-
-	// The item replaces an earlier one for the same member. Log the new score unless the state
-	// already has it.
-	if before >= 0 {
-		items[before].score = math.NaN()
-		p.changed--
-	}
-	if !inState || score != stored {
-		it.score = score
-		p.changed++
-	}
-	if slot != nil {
-		slot.item = uint32(i + 1)
-	}
-	return true
-}
-
-// before returns the last item before i that sets the score of the same member, or -1. slot is the
-// member's slot in the hash table p.seen. slot is nil if p.seen is nil.
-func (p *zaddPlan) before(items []scored, i int) (k int, slot *nameSlot) {
-	m := items[i].member
-	if p.seen != nil {
-		slot = p.seen.slot(m, func(k int) []byte { return items[k].member })
-		if k = int(slot.item) - 1; k >= 0 && !math.IsNaN(items[k].score) {
-			return k, slot
-		}
-		return -1, slot
-	}
-	for k := i - 1; k >= 0; k-- {
-		if !math.IsNaN(items[k].score) && string(items[k].member) == string(m) {
-			return k, nil
-		}
-	}
-	return -1, nil
 }
 
 func planZRem(c *Ctx) {

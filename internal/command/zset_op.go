@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/base/option"
 	"github.com/kevydb/kevy/state"
 )
 
@@ -155,46 +156,74 @@ func (a *algebra) parse(c *Ctx, args [][]byte, store bool) (bad errorText) {
 	return a.parseOptions(args[1+n:], store)
 }
 
+var (
+	zmergeStoreGrammar = option.New("WEIGHTS", "AGGREGATE function")
+	zmergeGrammar      = zmergeStoreGrammar.With("WITHSCORES")
+	zdiffGrammar       = option.New("WITHSCORES")
+)
+
+// grammar returns the options that the operation takes.
+func (a *algebra) grammar(store bool) option.Grammar {
+	switch {
+	case a.op == opInterCard:
+		return cardGrammar
+	case a.op == opDiff && store:
+		return nil
+	case a.op == opDiff:
+		return zdiffGrammar
+	case store:
+		return zmergeStoreGrammar
+	}
+	return zmergeGrammar
+}
+
 func (a *algebra) parseOptions(args [][]byte, store bool) (bad errorText) {
-	weighted := a.op == opUnion || a.op == opInter
-	for len(args) > 0 {
-		word, rest := args[0], args[1:]
-		switch {
-		case weighted && len(rest) >= len(a.sources) && isWord(word, "weights"):
-			for i := range a.sources {
-				var ok bool
-				if a.sources[i].weight, ok = parseDouble(rest[i]); !ok {
-					return msgWeight
-				}
-			}
-			args = rest[len(a.sources):]
-		case weighted && len(rest) >= 1 && isWord(word, "aggregate"):
-			a.count = false
-			switch {
-			case isWord(rest[0], "sum"):
-				a.merge = aggregateSum
-			case isWord(rest[0], "count"):
-				a.merge, a.count = aggregateSum, true
-			case isWord(rest[0], "min"):
-				a.merge = aggregateMin
-			case isWord(rest[0], "max"):
-				a.merge = aggregateMax
-			default:
-				return msgSyntax
-			}
-			args = rest[1:]
-		case !store && a.op != opInterCard && isWord(word, "withscores"):
+	r := a.grammar(store).Read(args)
+	for bad == "" && r.Next() {
+		switch r.Word {
+		case "WEIGHTS":
+			bad = a.parseWeights(&r)
+		case "AGGREGATE":
+			bad = a.parseAggregate(r.Values[0])
+		case "WITHSCORES":
 			a.scores = true
-			args = rest
-		case a.op == opInterCard && len(rest) >= 1 && isWord(word, "limit"):
+		case "LIMIT":
 			var ok bool
-			if a.limit, ok = ParseInt(rest[0]); !ok || a.limit < 0 {
-				return msgLimitNegative
+			if a.limit, ok = ParseInt(r.Values[0]); !ok || a.limit < 0 {
+				bad = msgLimitNegative
 			}
-			args = rest[1:]
-		default:
-			return msgSyntax
 		}
+	}
+	return endOfOptions(&r, bad)
+}
+
+// parseWeights reads one weight for each source.
+func (a *algebra) parseWeights(r *option.Reader) errorText {
+	if len(r.Rest) < len(a.sources) {
+		return msgSyntax
+	}
+	r.Extend(len(a.sources))
+	for i, value := range r.Values {
+		weight, ok := parseDouble(value)
+		if !ok {
+			return msgWeight
+		}
+		a.sources[i].weight = weight
+	}
+	return ""
+}
+
+func (a *algebra) parseAggregate(name []byte) errorText {
+	a.count = isWord(name, "count")
+	switch {
+	case a.count || isWord(name, "sum"):
+		a.merge = aggregateSum
+	case isWord(name, "min"):
+		a.merge = aggregateMin
+	case isWord(name, "max"):
+		a.merge = aggregateMax
+	default:
+		return msgSyntax
 	}
 	return ""
 }

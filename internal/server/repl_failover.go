@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/option"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/replica"
@@ -14,35 +15,32 @@ import (
 	"github.com/kevydb/kevy/resp"
 )
 
+var failoverGrammar = option.New("TO host port", "FORCE", "TIMEOUT ms").Once("TO").Once("FORCE").Once("TIMEOUT")
+
 // parseFailover reads FAILOVER [TO host port] [FORCE] [TIMEOUT ms]. The options may come in any
 // order, but each only once.
 func parseFailover(args [][]byte) (o role.Failover, bad string) {
-	for i := 1; i < len(args); i++ {
-		more := len(args) - 1 - i
-		switch {
-		case isName(args[i], "timeout") && more >= 1 && o.Timeout == 0:
-			ms, ok := command.ParseInt(args[i+1])
-			if !ok {
-				return o, msgNotInteger
-			}
-			if ms <= 0 {
-				return o, "ERR FAILOVER timeout must be greater than 0"
-			}
-			// A time.Duration overflows at 292 years.
-			o.Timeout = time.Duration(min(ms, math.MaxInt64/int64(time.Millisecond))) * time.Millisecond
-			i++
-		case isName(args[i], "to") && more >= 2 && o.To.Port == "":
-			port, ok := command.ParseInt(args[i+2])
-			if !ok {
-				return o, msgNotInteger
-			}
-			o.To = role.Addr{Host: string(args[i+1]), Port: strconv.FormatInt(port, 10)}
-			i += 2
-		case isName(args[i], "force") && !o.Force:
+	const mostMillis = int64(math.MaxInt64 / time.Millisecond)
+	r := failoverGrammar.Read(args[1:])
+	for r.Next() {
+		if r.Word == "FORCE" {
 			o.Force = true
-		default:
-			return o, msgSyntax
+			continue
 		}
+		// Both TO and TIMEOUT end with an integer.
+		switch n, ok := command.ParseInt(r.Values[len(r.Values)-1]); {
+		case !ok:
+			return o, msgNotInteger
+		case r.Word == "TO":
+			o.To = role.Addr{Host: string(r.Values[0]), Port: strconv.FormatInt(n, 10)}
+		case n < 1:
+			return o, "ERR FAILOVER timeout must be greater than 0"
+		default:
+			o.Timeout = time.Duration(min(n, mostMillis)) * time.Millisecond
+		}
+	}
+	if len(r.Rest) > 0 {
+		return o, msgSyntax
 	}
 	return o, ""
 }
