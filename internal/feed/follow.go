@@ -60,7 +60,8 @@ func (r *FollowRequest) option(name string, rest [][]byte) (_ [][]byte, err erro
 type follower struct {
 	consumer
 
-	req FollowRequest
+	req     FollowRequest
+	passing log.ShardSet // the shards in which cost has last seen frames pass the sieve
 }
 
 // newFollower begins a request. If its position is Now or a time, at stays empty.
@@ -127,8 +128,29 @@ func (r *follower) reply(ctx context.Context, w *resp.Writer) error {
 	return err
 }
 
-// cost implements command.
-func (r *follower) cost(v *recent) (int64, bool) { return v.behind(&r.at, r.validIn == v.dir, r.sieve) }
+// cost implements command. Unless the position is known to be valid, its checksums are compared.
+func (r *follower) cost(v *recent) (bytes int64, ok bool) {
+	if r.at.open != 0 || len(r.at.shards) != len(v.shards) {
+		return 0, false
+	}
+	r.passing = 0
+	for i := range r.at.shards {
+		at := r.at.shards[i].next
+		if at == v.shards[i].end {
+			continue
+		}
+		rest, ok := v.after(i, at.Cursor)
+		if !ok || (r.validIn != v.dir && !at.fits(v.dir, rest.sum)) {
+			return 0, false
+		}
+		cost, none := r.sieve.cost(&rest)
+		bytes += cost
+		if !none {
+			r.passing |= log.OneShard(i)
+		}
+	}
+	return bytes, true
+}
 
 // fits implements command.
 func (r *follower) fits(dir *log.Dir, n int, sum uint32) bool {
@@ -255,10 +277,10 @@ func (r *follower) once(ctx context.Context, sink EventSink) (found bool, err er
 }
 
 // skipsAll moves the request to the end of v if nothing there concerns it. So most polls, and most
-// requests before they sleep, need no merge.
+// requests before they sleep, need no merge. REQUIRES: cost or skipByIndex has accepted v.
 func (r *follower) skipsAll(v *recent) bool {
-	for i := range v.shards {
-		if at := r.at.shards[i].next.Offset; at != v.shards[i].end.Offset && r.concernsAny(i, v.shards[i].from(at)) {
+	for i := range r.passing.Each() {
+		if r.concernsAny(i, v.shards[i].from(r.at.shards[i].next.Offset)) {
 			return false
 		}
 	}

@@ -122,26 +122,6 @@ func (v *recent) after(shard int, c log.Cursor) (rest run, ok bool) {
 	return rest, len(rest.frames) == 0 || (rest.frames[0].GroupFirst && c.Offset >= v.dir.Log(shard).Base())
 }
 
-// behind returns the cost of the frames after a position. ok is as for after. Unless p is known to
-// be valid, its checksums are compared.
-func (v *recent) behind(p *position, valid bool, s sieve) (bytes int64, ok bool) {
-	if p.open != 0 || len(p.shards) != len(v.shards) {
-		return 0, false
-	}
-	for i := range p.shards {
-		at := p.shards[i].next
-		if at == v.shards[i].end {
-			continue
-		}
-		rest, ok := v.after(i, at.Cursor)
-		if !ok || (!valid && !at.fits(v.dir, rest.sum)) {
-			return 0, false
-		}
-		bytes += s.cost(&rest)
-	}
-	return bytes, true
-}
-
 // current reports whether v ends where the visible frames end.
 func (v *recent) current() bool {
 	for i := range v.shards {

@@ -10,7 +10,9 @@ import (
 // The beginnings of the keys lie side by side in a run, so it need not touch those frames.
 
 // keyHead is the first bytes of a key, padded with zeros.
-type keyHead [2]uint64
+type keyHead struct{ low, high uint64 }
+
+func (h keyHead) masked(mask keyHead) keyHead { return keyHead{h.low & mask.low, h.high & mask.high} }
 
 func headOf(key []byte) keyHead {
 	var b [16]byte
@@ -41,28 +43,39 @@ func newSieve(prefixes [][]byte) sieve {
 
 // skip returns how many of the first frames certainly have none of the prefixes.
 func (s sieve) skip(frames []keptFrame) int {
+	if len(s) == 0 {
+		return 0
+	}
+
+	// Most requests have one prefix, which then stays in registers.
+	head, mask := s[0].head, s[0].mask
 	for i := range frames {
-		f := &frames[i]
-		if !f.alone || len(s) == 0 {
+		if f := &frames[i]; !f.alone || f.head.masked(mask) == head || (len(s) > 1 && s[1:].passes(f.head)) {
 			return i
-		}
-		for k := range s {
-			if p := &s[k]; f.head[0]&p.mask[0] == p.head[0] && f.head[1]&p.mask[1] == p.head[1] {
-				return i
-			}
 		}
 	}
 	return len(frames)
 }
 
-// cost returns the bytes of the frames that pass, and a few for each other frame.
-func (s sieve) cost(r *run) int64 {
+func (s sieve) passes(key keyHead) bool {
+	for i := range s {
+		if key.masked(s[i].mask) == s[i].head {
+			return true
+		}
+	}
+	return false
+}
+
+// cost returns the bytes of the frames that pass, and a few for each other frame. none reports that
+// no frame passes.
+func (s sieve) cost(r *run) (bytes int64, none bool) {
 	if len(s) == 0 {
-		return r.bytes()
+		return r.bytes(), len(r.frames) == 0
 	}
 	const skipCost = 8
-	bytes := skipCost * int64(len(r.frames))
-	for rest := r.frames[s.skip(r.frames):]; len(rest) > 0; rest = rest[s.skip(rest):] {
+	rest := r.frames[s.skip(r.frames):]
+	bytes, none = skipCost*int64(len(r.frames)), len(rest) == 0
+	for ; len(rest) > 0; rest = rest[s.skip(rest):] {
 		bytes -= rest[0].costBefore
 		if rest = rest[1:]; len(rest) > 0 {
 			bytes += rest[0].costBefore
@@ -70,7 +83,7 @@ func (s sieve) cost(r *run) int64 {
 			bytes += r.cost
 		}
 	}
-	return bytes
+	return bytes, none
 }
 
 // sievedRun is a frameReader that leaves out what its sieve holds back.
