@@ -116,11 +116,7 @@ func TestDescribe(t *testing.T) {
 		if got := u.String(); got != want {
 			t.Errorf("%q: %s, want %s", rules, got, want)
 		}
-		again := mustUser(t, u.String())
-		if again.String() != u.String() ||
-			!slices.Equal(again.selectors[0].commands.table(), u.selectors[0].commands.table()) {
-			t.Errorf("%q: read back it is %s", rules, again)
-		}
+		checkReadBack(t, u)
 	}
 }
 
@@ -194,5 +190,27 @@ func TestLog(t *testing.T) {
 	l.Reset()
 	if len(l.Last(10)) != 0 {
 		t.Error("not empty")
+	}
+}
+
+// FuzzRules: the printed form of a user gives the same user, as it must for ACL SAVE and ACL LOAD.
+func FuzzRules(f *testing.F) {
+	f.Add("on >pw %R~a* &news.* +@all -@string +config|get (~b +get) db=1,2")
+	f.Add("reset allkeys allchannels +select|1 -client|kill clearselectors")
+	f.Fuzz(func(t *testing.T, rules string) {
+		u, err := newUser("alice", false).with(strings.Fields(rules), false)
+		if err != nil {
+			return
+		}
+		checkReadBack(t, u)
+	})
+}
+
+func checkReadBack(t *testing.T, u *User) {
+	t.Helper()
+	again := mustUser(t, u.String())
+	if again.String() != u.String() ||
+		!slices.Equal(again.selectors[0].commands.table(), u.selectors[0].commands.table()) {
+		t.Errorf("%s is read back as %s", u, again)
 	}
 }
