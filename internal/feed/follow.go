@@ -140,7 +140,7 @@ func (r *follower) cost(v *recent) (bytes int64, ok bool) {
 			continue
 		}
 		rest, ok := v.after(i, at.Cursor)
-		if !ok || (r.validIn != v.dir && !at.fits(v.dir, rest.sum)) {
+		if !ok || (r.validIn != v.dir && !v.shards[i].hasEndedAt(at) && !at.fits(v.dir, rest.sum)) {
 			return 0, false
 		}
 		cost, none := r.sieve.cost(&rest)

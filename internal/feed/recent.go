@@ -39,7 +39,8 @@ type keptFrame struct {
 
 	costBefore int64
 	head       keyHead
-	alone      bool // see standsAlone
+	alone      bool   // see standsAlone
+	maskedSum  uint32 // 0 unless a recent has ended after this frame
 }
 
 func (r *run) next() log.Cursor {
@@ -48,7 +49,7 @@ func (r *run) next() log.Cursor {
 
 // add appends a frame of size bytes, and drops the oldest ones until the run costs at most limit.
 func (r *run) add(f *log.Frame, size int, limit int64) {
-	r.frames = append(r.frames, keptFrame{f, r.cost, headOf(f.Key), standsAlone(f)})
+	r.frames = append(r.frames, keptFrame{Frame: f, costBefore: r.cost, head: headOf(f.Key), alone: standsAlone(f)})
 	r.cost += int64(size) + frameCost
 	for r.bytes() > limit {
 		*r = r.from(r.first.Offset + 1)
@@ -77,6 +78,23 @@ func (r *run) bytes() int64 {
 
 // has reports whether c is the cursor of one of the frames, or of the next one.
 func (r *run) has(c log.Cursor) bool { return !c.Less(r.first) && !r.next().Less(c) }
+
+// noteEnd sets end. No copy has a frame that was added since the last call, so it may still change.
+func (r *run) noteEnd(dir *log.Dir) {
+	if r.end.Cursor == r.next() {
+		return
+	}
+	r.end = checkpoint{r.next(), masked(dir.HashSeed(), r.from(r.next().Offset).sum)}
+	if n := len(r.frames); n > 0 {
+		r.frames[n-1].maskedSum = r.end.sum
+	}
+}
+
+// hasEndedAt reports whether a checkpoint is known to be an earlier end, as most positions are.
+// That spares a request the hash of checkpoint.fits. REQUIRES: the run has that cursor.
+func (r *run) hasEndedAt(c checkpoint) bool {
+	return c.Offset > r.first.Offset && r.frames[c.Offset-r.first.Offset-1].maskedSum == c.sum
+}
 
 // from returns the run without the frames before an offset. REQUIRES: the run has that cursor.
 func (r *run) from(offset uint64) run {

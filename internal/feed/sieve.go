@@ -43,18 +43,19 @@ func newSieve(prefixes [][]byte) sieve {
 
 // skip returns how many of the first frames certainly have none of the prefixes.
 func (s sieve) skip(frames []keptFrame) int {
-	if len(s) == 0 {
-		return 0
-	}
-
-	// Most requests have one prefix, which then stays in registers.
-	head, mask := s[0].head, s[0].mask
-	for i := range frames {
-		if f := &frames[i]; !f.alone || f.head.masked(mask) == head || (len(s) > 1 && s[1:].passes(f.head)) {
-			return i
+	n := 0
+	switch {
+	case len(s) == 1: // the usual case, in which the prefix stays in registers
+		head, mask := s[0].head, s[0].mask
+		for n < len(frames) && frames[n].alone && frames[n].head.masked(mask) != head {
+			n++
+		}
+	case len(s) > 1:
+		for n < len(frames) && frames[n].alone && !s.passes(frames[n].head) {
+			n++
 		}
 	}
-	return len(frames)
+	return n
 }
 
 func (s sieve) passes(key keyHead) bool {

@@ -14,8 +14,10 @@ func TestSieve(t *testing.T) {
 			other := bytes.Clone(key)
 			other[changed] ^= 0x80
 			frames := []keptFrame{{head: headOf(other), alone: true}, {head: headOf(other)}}
-			if got, want := s.skip(frames), bit(changed < min(length, 16)); got != want {
-				t.Errorf("the prefix %q skips %d frames of %q, want %d", key[:length], got, other, want)
+			for _, s := range []sieve{s, s[1:]} {
+				if got, want := s.skip(frames), bit(changed < min(length, 16)); got != want {
+					t.Errorf("the prefix %q skips %d frames of %q, want %d", key[:length], got, other, want)
+				}
 			}
 		}
 	}

@@ -325,9 +325,7 @@ func (t *tailer) checkWhole() error {
 // publish shows the runs to requests. REQUIRES: passing and mu held, or a new tailer.
 func (t *tailer) publish() *recent {
 	for i := range t.runs {
-		if r := &t.runs[i]; r.end.Cursor != r.next() {
-			r.end = checkpoint{r.next(), masked(t.dir.HashSeed(), r.from(r.next().Offset).sum)}
-		}
+		t.runs[i].noteEnd(t.dir)
 	}
 	v := &recent{dir: t.dir, shards: slices.Clone(t.runs)}
 	t.recent.Store(v)
