@@ -46,6 +46,9 @@ func (a double) div(b double) double {
 
 func (a double) scale(n int) double { return double{math.Ldexp(a.hi, n), math.Ldexp(a.lo, n)} }
 
+// times multiplies by a power of two, which is exact.
+func (a double) times(power float64) double { return double{a.hi * power, a.lo * power} }
+
 var (
 	ln2     = double{0x1.62e42fefa39efp-1, 0x1.abc9e3b39803fp-56}
 	ln2Rest = 0x1.7b57a079a1934p-111 // the third part
@@ -211,20 +214,28 @@ func hyperbolic(x float64) (sinh, cosh double) {
 		return half, half
 	}
 
-	k := uint(math.RoundToEven(x * (rootSteps / math.Ln2)))
-	r := double{x, 0}.add(ln2.mul(double{-float64(k) / rootSteps, 0}))
+	// a is so near to x that the difference of their high parts is exact.
+	k := int(math.RoundToEven(x * (rootSteps / math.Ln2)))
+	doublings := float64(k) / rootSteps
+	a := product(doublings, ln2.hi)
+	r := sum(x-a.hi, -math.FMA(doublings, ln2.lo, a.lo))
+
 	roots, power := rootsOfTwo(), float64(int64(1)<<(k/rootSteps))
-	rising := roots[k%rootSteps].mul(double{power / 2, 0})
-	falling := roots[rootSteps-k%rootSteps].mul(double{0.25 / power, 0})
-	sinhA, coshA := rising.add(falling.negated()), rising.add(falling)
+	rising := roots[k%rootSteps].times(power / 2)
+	falling := roots[rootSteps-k%rootSteps].times(0.25 / power)
+	sinhA, coshA := sum(rising.hi, -falling.hi), sum(rising.hi, falling.hi)
+	sinhA = sum(sinhA.hi, sinhA.lo+(rising.lo-falling.lo))
+	coshA.lo += rising.lo + falling.lo
 
 	// The series of cosh r - 1 and of sinh r - r are so small that they need less precision.
 	square := r.hi * r.hi
 	even := square * math.FMA(square, math.FMA(square, 1.0/720, 1.0/24), 0.5)
 	odd := r.hi * square * math.FMA(square, math.FMA(square, 1.0/5040, 1.0/120), 1.0/6)
 	advance := func(f, derivative double) double {
-		linear := f.add(derivative.mul(r))
-		return sum(linear.hi, linear.lo+math.FMA(f.hi, even, derivative.hi*odd))
+		step := product(derivative.hi, r.hi)
+		linear := sum(f.hi, step.hi)
+		rest := math.FMA(derivative.lo, r.hi, linear.lo+(f.lo+step.lo))
+		return sum(linear.hi, rest+math.FMA(f.hi, even, derivative.hi*(float64(odd)+r.lo)))
 	}
 	return advance(sinhA, coshA), advance(coshA, sinhA)
 }
