@@ -114,7 +114,10 @@ func (v *verdict) overwrittenMembers(p *partHistory) (list []Finding) {
 
 // findingsOf returns the members that an edit by field changes, or else the edit's part.
 func (v *verdict) findingsOf(e edit) (list []Finding) {
-	if found, target, ok := v.memory.objects(e.from.Text, e.to.Text); v.byField && ok {
+	if !v.byField {
+		return []Finding{{verdict: v, part: e.partHistory}}
+	}
+	if found, target, ok := v.memory.objects(e.from.Text, e.to.Text); ok {
 		jsonfield.Diff(found, target, func(path jsonfield.Path, from, to *jsonfield.Value) {
 			member := &memberFinding{path.String(), from.Text(), to.Text(), to.Text()}
 			list = append(list, Finding{verdict: v, part: e.partHistory, member: member})
