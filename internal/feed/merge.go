@@ -193,7 +193,7 @@ func (m *merge) close() {
 // and holds no buffers meanwhile.
 func (m *merge) nextInTurns(shard int) (parts log.ShardSet, err error) {
 	if m.slot == nil {
-		return m.nextGroup(shard)
+		return m.nextGroup(shard, false)
 	}
 	for over := m.slot.used(); ; over = true {
 		if over {
@@ -203,7 +203,7 @@ func (m *merge) nextInTurns(shard int) (parts log.ShardSet, err error) {
 			}
 		}
 		m.slot.mayYield = true
-		parts, err = m.nextGroup(shard)
+		parts, err = m.nextGroup(shard, false)
 		m.slot.mayYield = false
 		if !errors.Is(err, errSliceOver) {
 			return parts, err
@@ -291,7 +291,10 @@ func (m *merge) drain(shard int) error {
 // nextGroup finds the group to deliver next on the way through a shard. That is the shard's next
 // group, or one that comes before it on another shard. It returns the shards whose heads begin the
 // group's parts, or none if the shard has no more frames.
-func (m *merge) nextGroup(shard int) (log.ShardSet, error) {
+//
+// leads says that nothing comes before the shard's group. Any other head then follows a part that
+// its reader has skipped.
+func (m *merge) nextGroup(shard int, leads bool) (log.ShardSet, error) {
 	f, err := m.peek(shard)
 	if f == nil {
 		return 0, err
@@ -316,8 +319,8 @@ func (m *merge) nextGroup(shard int) (log.ShardSet, error) {
 			}
 		case other.Txn == f.Txn:
 			parts.Add(i)
-		case other.Txn < f.Txn:
-			return m.nextGroup(i)
+		case other.Txn < f.Txn && !leads:
+			return m.nextGroup(i, false)
 		}
 	}
 	return parts, nil

@@ -345,7 +345,7 @@ func (m *merge) holdAfterFlush() error {
 			i++
 			continue
 		}
-		parts, err := m.nextGroup(i)
+		parts, err := m.nextGroup(i, f.Continued)
 		if err == nil {
 			err = m.holdGroup(parts)
 		}

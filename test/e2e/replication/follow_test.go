@@ -313,3 +313,19 @@ func TestFollowAfterLostChanges(t *testing.T) {
 		}
 	}
 }
+
+// TestFollowKeepsAFlushWithItsWrites: a consumer with a prefix skips most shards' parts of what a
+// transaction writes after its FLUSHALL. Later changes of those shards must not take their place.
+func TestFollowKeepsAFlushWithItsWrites(t *testing.T) {
+	n := newNode(t, "a", "--shards", "4")
+	position := n.Do("FEED.FOLLOW", "$").Elems[0].Text()
+	n.Do("EVAL", `redis.call('FLUSHALL') redis.call('SET', 'app:first', 1)
+		for i = 1, 40 do redis.call('SET', 'other:' .. i, 1) end`, "0")
+	for i := range 40 {
+		n.Do("SET", fmt.Sprint("app:", i), "later")
+	}
+	events := n.Do("FEED.FOLLOW", position, "PREFIX", "app:", "COUNT", "1").Elems[1].Elems
+	if len(events) != 2 || parseEvent(&events[0]).reason != "flush" || parseEvent(&events[1]).key != "app:first" {
+		t.Errorf("want only the flush and app:first, got %d events: %.200s", len(events), fmt.Sprint(events))
+	}
+}
