@@ -134,7 +134,9 @@ func (g *Gen) result() string {
 		return "redis.status_reply(" + g.expr(1) + ")"
 	case 3:
 		// No table with a metatable: Redis itself ends when that raises an error of its own.
-		return "error(" + g.pick(g.scalar(), "nil", "true", "{err = "+g.scalar()+"}",
+		// No line break either: Redis would send it inside the error's line, which is invalid RESP.
+		oneLine := strings.NewReplacer("\n", " ", `\n`, " ").Replace
+		return "error(" + g.pick(oneLine(g.scalar()), "nil", "true", "{err = "+oneLine(g.scalar())+"}",
 			"{err = 'MY text', ignore_error_stats_update = true}", "{ok = 'x'}", "{}") + g.pick("", "", ", 0", ", 2") + ")"
 	}
 	return "B(" + g.expr(3) + ")"
