@@ -17,7 +17,7 @@ import (
 	"github.com/kevydb/kevy/resp"
 )
 
-// countingFS counts the reads from the newest segments, and the files opened for reading. Each
+// countingFS counts the reads from segments, and the files opened for reading. Each
 // log.Reader begins with such a read, and decodes no frame twice.
 type countingFS struct {
 	vfs.FS
@@ -39,7 +39,8 @@ func (c *countingFS) OpenReadWrite(name string) (vfs.File, error) {
 
 func (c *countingFS) Open(name string) (vfs.File, error) {
 	c.opened.Add(1)
-	return c.FS.Open(name)
+	f, err := c.FS.Open(name)
+	return countingFile{f, c}, err
 }
 
 func (f countingFile) ReadAt(p []byte, at int64) (int, error) {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -61,6 +62,38 @@ func TestReadSealed(t *testing.T) {
 	for i, line := range lines {
 		if got := b.read(line); got != raw[i] {
 			t.Fatalf("FEED.READ %s: sealed\n%.300s\nraw\n%.300s", line, got, raw[i])
+		}
+	}
+}
+
+// TestPrefixDecodesAChunkOnce reads a prefix from sealed segments in many requests. Each block that
+// is decompressed is read from its file, so the bytes show how often that happens.
+func TestPrefixDecodesAChunkOnce(t *testing.T) {
+	const frames = 10_000
+	bytesRead := func(oneIn int, options string) int64 {
+		fs := &countingFS{FS: vfs.NewMem()}
+		b := newShardsBed(t, log.Options{FS: fs, SegmentBytes: 1 << 20})
+		position := b.now()
+		for i := 0; i < frames || b.l.Segments() < 2; i++ {
+			b.commit(fmt.Sprintf("SET app%d:%d %032x", i%oneIn, i, i*i))
+			if i%1000 == 0 && b.l.Sync() != nil {
+				t.Fatal(b.l.Err())
+			}
+		}
+		if n, err := b.dir.Seal(); n == 0 || err != nil {
+			t.Fatalf("sealed %d: %v", n, err)
+		}
+		fs.bytes.Store(0)
+		for range 80 {
+			if events := b.follow(&position, "COUNT 10 "+options); len(events) != 10 {
+				t.Fatal(events)
+			}
+		}
+		return fs.bytes.Load()
+	}
+	for _, oneIn := range []int{2, 10} {
+		if with, without := bytesRead(oneIn, "PREFIX app0:"), bytesRead(oneIn, ""); with == 0 || with > 3*without {
+			t.Errorf("a prefix with one write in %d reads %d bytes, and all keys %d", oneIn, with, without)
 		}
 	}
 }
