@@ -165,6 +165,8 @@ func TestSmallUploadsOverlap(t *testing.T) {
 			}
 			select {
 			case <-together:
+			case <-time.After(30 * time.Second): // after a minute, a retry would count as the second upload
+				t.Error("an upload was alone")
 			case <-t.Context().Done():
 			}
 		}
