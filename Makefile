@@ -54,11 +54,13 @@ packages: dist
 vet:
 	$(call each_module,$(GO) vet ./...)
 
-# after a command was added: its page of the reference, and the tests that go through the table of commands
+# after a command was added: its page of the reference, and the tests that go through the table of commands.
+# Most of the time is compilation, which is faster with more memory, and without vet and debug information.
 .PHONY: command
+command: QUICK = GOGC=400 TESTS=quick $(GO) test -vet=off -ldflags=-w
 command:
-	TESTS=quick REWRITE=1 $(GO) test ./internal/command -run 'Doc|TestEvery|TestTable|TestOutcomes'
-	TESTS=quick $(GO) test ./internal/testkit/writes ./internal/testkit/gate ./internal/testkit/oracle \
+	REWRITE=1 $(QUICK) ./internal/command -run 'Doc|TestEvery|TestTable|TestOutcomes'
+	$(QUICK) ./internal/testkit/writes ./internal/testkit/gate ./internal/testkit/oracle \
 		./internal/history/undo/rules ./internal/bench/sweep -run 'TestEvery|TestBeforeTyped'
 
 # golangci-lint includes go vet's checks
