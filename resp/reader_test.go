@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/kevydb/kevy/internal/testkit/tier"
 )
@@ -228,7 +227,7 @@ func TestReaderHoldsWhatArrived(t *testing.T) {
 	}
 }
 
-// TestReaderLinear takes too long if input is examined more than once or copied with every read.
+// TestReaderLinear fails if input is examined more than once or copied with every read.
 func TestReaderLinear(t *testing.T) {
 	inputs := map[string][]byte{
 		"arguments": append([]byte("*1048576\r\n"), bytes.Repeat([]byte("$3\r\nabc\r\n"), 1<<20)...),
@@ -236,10 +235,16 @@ func TestReaderLinear(t *testing.T) {
 		"inline":    bytes.Repeat([]byte("PING\r\n"), 1<<20),
 	}
 	for name, in := range inputs {
-		start := time.Now()
 		r, requests := newTestReader(true), 0
+		copied := 0
+		countCopies := func(step func()) {
+			before := r.buf[r.pos:]
+			if step(); len(before) > 0 && &before[0] != &r.buf[r.pos] {
+				copied += len(before)
+			}
+		}
 		for rest := in; len(rest) > 0; {
-			rest = rest[feed(r, rest[:min(1459, len(rest))], false):]
+			countCopies(func() { rest = rest[feed(r, rest[:min(1459, len(rest))], false):] })
 			for {
 				_, err := r.Next()
 				if errors.Is(err, ErrIncomplete) {
@@ -250,10 +255,15 @@ func TestReaderLinear(t *testing.T) {
 				}
 				requests++
 			}
-			r.EndTurn()
+			countCopies(r.EndTurn)
+
+			// A reader that parsed the beginning of a request again would now fail.
+			if r.Buffered() > 20 {
+				clear(r.buf[r.pos+1 : r.pos+20])
+			}
 		}
-		if d := time.Since(start); d > 5*time.Second || requests == 0 {
-			t.Errorf("%s: %d requests in %v", name, requests, d)
+		if want := max(1, bytes.Count(in, []byte("PING"))); requests != want || copied > 3*len(in) {
+			t.Errorf("%s: %d requests of %d, and %d bytes of %d are copied", name, requests, want, copied, len(in))
 		}
 	}
 }
