@@ -213,7 +213,8 @@ func (c *content) layer() ([]byte, error) {
 			return nil, err
 		}
 	}
-	return out.Bytes(), w.Close()
+	err := w.Close() // it writes the last file's padding and the end of the archive
+	return out.Bytes(), err
 }
 
 // writeLayout writes the image into dir as an OCI image layout. Docker before version 25 reads the
