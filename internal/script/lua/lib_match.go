@@ -5,13 +5,6 @@ import (
 	"strings"
 )
 
-// start prepares a matcher for a call. anchors says whether a "^" in front is an anchor.
-func (l *stringLib) start(m *matcher, c *Call, text, source string, anchors bool) {
-	m.call, m.text = c, text
-	m.anchored = anchors && strings.HasPrefix(source, "^")
-	m.pattern = l.compiled(c, source[oneIf(m.anchored):])
-}
-
 // compiled compiles a pattern. Scripts use the same few again and again, so it keeps some. One
 // that is made for a single use, such as "^"..id, takes over the memory of an earlier one.
 func (l *stringLib) compiled(c *Call, source string) *pattern {
@@ -31,182 +24,64 @@ func (l *stringLib) compiled(c *Call, source string) *pattern {
 
 var patternSeed = maphash.MakeSeed()
 
-// push pushes a capture, or the whole match if there is none.
-func (m *matcher) push(c *Call, i, from, to int) {
-	c.Push(m.value(c, i, from, to))
+// searchArgs returns the arguments that find and match have in common. The offset counts from 0.
+func searchArgs(c *Call) (text, source string, offset int) {
+	text, source = c.String(1), c.String(2)
+	offset, _ = bounds(text, optInteger(c, 3, 1), -1)
+	return text, source, offset
 }
 
-func (m *matcher) value(c *Call, i, from, to int) Value {
-	start, end, isPlace := m.captured(i, from, to)
-	if isPlace {
-		return Int(int64(start + 1))
-	}
-	return cut(c, m.text, start, end)
+// firstMatch returns the first match at an offset or after it.
+func (l *stringLib) firstMatch(c *Call, text, source string, offset int) (match, bool) {
+	s := l.search(c, text, source)
+	s.earliest = offset
+	return s.next()
 }
 
-// pushAll pushes all captures and returns their number. whole says that a pattern without captures
-// has the whole match as one.
-func (m *matcher) pushAll(c *Call, from, to int, whole bool) int {
-	n := len(m.captures)
-	if n == 0 && whole {
-		n = 1
+func (l *stringLib) match(c *Call) int {
+	text, source, offset := searchArgs(c)
+	if m, ok := l.firstMatch(c, text, source, offset); ok {
+		return m.results(m.values())
 	}
-	for i := range n {
-		m.push(c, i, from, to)
-	}
-	return n
+	return c.Return(Nil)
 }
 
-// find is string.find and string.match.
-func (l *stringLib) find(c *Call, positions bool) int {
-	text, pattern := c.String(1), c.String(2)
-	at := int(min(max(relative(optInteger(c, 3, 1), len(text))-1, 0), int64(len(text))))
-	if positions && (c.Arg(4).Truthy() || isPlain(pattern)) {
-		i := strings.Index(text[at:], pattern)
-		if i < 0 {
-			return c.Return(Nil)
+func (l *stringLib) find(c *Call) int {
+	text, source, offset := searchArgs(c)
+	if c.Arg(4).Truthy() || isPlain(source) {
+		if skip := strings.Index(text[offset:], source); skip >= 0 {
+			return pushPositions(c, offset+skip, offset+skip+len(source))
 		}
-		c.Push(Number(float64(at + i + 1)))
-		c.Push(Number(float64(at + i + len(pattern))))
-		return 2
+	} else if m, ok := l.firstMatch(c, text, source, offset); ok {
+		return pushPositions(c, m.from, m.to) + m.results(len(m.captures))
 	}
-	m := &l.matcher
-	l.start(m, c, text, pattern, true)
-	from, to := m.find(at)
-	if to == noMatch {
-		return c.Return(Nil)
-	}
-	if !positions {
-		return m.pushAll(c, from, to, true)
-	}
-	c.Push(Number(float64(from + 1)))
-	c.Push(Number(float64(to)))
-	return 2 + m.pushAll(c, from, to, false)
+	return c.Return(Nil)
 }
 
-// gmatch returns an iterator over all matches.
-func (l *stringLib) gmatch(c *Call) int {
-	text, pattern := c.String(1), c.String(2)
-	at := 0
-	return c.Return(c.State().NewFunction(func(c *Call) int {
-		if at > len(text) {
-			return 0
-		}
-		m := &l.matcher
-		l.start(m, c, text, pattern, false)
-		from, to := m.find(at)
-		if to == noMatch {
-			at = len(text) + 1
-			return 0
-		}
-		at = to
-		if to == from {
-			at++
-		}
-		return m.pushAll(c, from, to, true)
-	}, String(text), String(pattern)))
-}
-
-func (l *stringLib) gsub(c *Call) int {
-	text, pattern := c.String(1), c.String(2)
-	kind := c.Arg(3).Kind()
-	most := c.OptInt(4, len(text)+1)
-	if kind != KindNumber && kind != KindString && kind != KindFunction && kind != KindTable {
-		c.ArgError(3, "string/function/table expected")
-	}
-	// A function may call string.find: the matcher is this call's own then.
-	m := &l.matcher
-	if kind == KindFunction || kind == KindTable {
-		m = &matcher{}
-	}
-	l.start(m, c, text, pattern, true)
-	m.pinned = m.pinned || m != &l.matcher
-	o := l.buffer(c)
-	n, copied, at := 0, 0, 0 // text[copied:at] is still to be copied
-	for n < most {
-		var to int
-		at, to = m.find(at)
-		if to == noMatch {
-			break
-		}
-		n++
-		o.add(text[copied:at])
-		l.replace(c, m, &o, kind, at, to)
-		copied = to
-		if to > at {
-			at = to
-		} else {
-			at++
-		}
-		if m.anchored || at > len(text) {
-			break
-		}
-	}
-	if n == 0 {
-		l.scratch = o.b
-		c.Push(String(text))
-	} else {
-		o.add(text[copied:])
-		c.Push(l.done(o))
-	}
-	c.Push(Number(float64(n)))
+// pushPositions adds the positions of the first and the last byte of a slice to the results, and
+// returns 2.
+func pushPositions(c *Call, from, to int) int {
+	c.Push(Int(int64(from + 1)))
+	c.Push(Int(int64(to)))
 	return 2
 }
 
-// replace appends what replaces a match.
-func (l *stringLib) replace(c *Call, m *matcher, o *output, kind Kind, from, to int) {
-	var v Value
-	switch kind {
-	case KindFunction:
-		args := make([]Value, max(len(m.captures), 1))
-		for i := range args {
-			args[i] = m.value(c, i, from, to)
-		}
-		v = c.Call1(c.Arg(3), args...)
-	case KindTable:
-		v = c.Index(c.Arg(3), m.value(c, 0, from, to))
-	default:
-		m.expand(o, c.String(3), from, to)
-		return
-	}
-	switch s, ok := v.ToString(); {
-	case ok:
-		o.add(s)
-	case v.Truthy():
-		c.Errorf("invalid replacement value (a %s)", v.Kind())
-	default:
-		o.add(m.text[from:to])
-	}
-}
+func (l *stringLib) gmatch(c *Call) int {
+	text, source := c.String(1), c.String(2)
 
-// expand appends the text that a template makes of a match: %0 is the whole match, %1 the first
-// capture, % and another byte is that byte.
-func (m *matcher) expand(o *output, template string, from, to int) {
-	for {
-		i := strings.IndexByte(template, '%')
-		if i < 0 {
-			o.add(template)
-			return
+	// A compiled pattern would not count as the script's memory, so the function keeps only the
+	// source, and asks the cache at each step.
+	earliest := 0
+	step := func(c *Call) int {
+		s := search{shared: &l.matcher, call: c, pattern: l.compiled(c, source), text: text, earliest: earliest}
+		m, ok := s.next()
+		earliest = s.earliest
+		if !ok {
+			return 0
 		}
-		o.add(template[:i])
-		letter := "\x00" // behind the end there is C's NUL
-		if i+1 < len(template) {
-			letter = template[i+1 : i+2]
-		}
-		switch {
-		case !isDigit(letter[0]):
-			o.add(letter)
-		case letter == "0":
-			o.add(m.text[from:to])
-		default:
-			if start, end, isPlace := m.captured(int(letter[0]-'1'), from, to); isPlace {
-				o.add(itoa(start + 1))
-			} else {
-				o.add(m.text[start:end])
-			}
-		}
-		template = template[min(i+2, len(template)):]
+		return m.results(m.values())
 	}
+	return c.Return(c.State().NewFunction(step, String(text), String(source)))
 }
 
 func (l *stringLib) format(c *Call) int {
