@@ -242,24 +242,13 @@ const maxUnpacked = 8000
 
 func baseUnpack(c *Call) int {
 	t := c.Table(1)
-	i := c.OptInt(2, 1)
-	var end int
-	if c.Arg(3).IsNil() {
-		end = t.Len()
-	} else {
-		end = c.Int(3)
-	}
-	if i > end {
-		return 0
-	}
-	n := end - i + 1
-	if n+len(c.args) > maxUnpacked {
+	first := c.OptInt(2, 1)
+	count := max(c.OptInt(3, t.Len())-first+1, 0)
+	if count > 0 && count+c.NArgs() > maxUnpacked {
 		c.Errorf("too many results to unpack")
 	}
-	for ; i <= end; i++ {
-		c.Push(t.GetInt(i))
-	}
-	return n
+	c.results = t.appendElements(c.results, first, count)
+	return count
 }
 
 func baseGCInfo(c *Call) int { return c.Return(Int(int64(c.State().MemoryUsed() / 1024))) }

@@ -87,17 +87,32 @@ func tableInsert(c *Call) int {
 
 func tableRemove(c *Call) int {
 	t := c.Table(1)
-	end := t.Len()
-	pos := c.OptInt(2, end)
-	if pos < 1 || pos > end {
+	length := t.Len()
+	gap := c.OptInt(2, length)
+	if gap < 1 || gap > length {
 		return 0
 	}
-	c.Push(t.GetInt(pos))
-	for ; pos < end; pos++ {
-		c.setInt(t, pos, t.GetInt(pos+1))
-	}
-	c.setInt(t, end, Nil)
+	c.checkWritable(t)
+	c.Push(t.GetInt(gap))
+	c.closeGap(t, gap, length)
 	return 1
+}
+
+// closeGap drops the element at gap from the sequence of a length. The gap travels to the end.
+func (c *Call) closeGap(t *Table, gap, length int) {
+	// Writes to the array part never rebuild the table, so the gap can cross it at once.
+	if inArray := t.array[:min(length, len(t.array))]; gap < len(inArray) {
+		gap += copy(inArray[gap-1:], inArray[gap:])
+	}
+
+	// A write to a hole in the hash part may rebuild it, so pairs shows the order of these writes.
+	for place := gap; place <= length; place++ {
+		successor := Nil
+		if place < length {
+			successor = t.GetInt(place + 1)
+		}
+		c.setInt(t, place, successor)
+	}
 }
 
 func tableConcat(c *Call) int {

@@ -147,6 +147,22 @@ func (t *Table) GetInt(i int) Value {
 	return Nil
 }
 
+// appendElements appends count elements from t[first] on, without metamethods. Those of the array
+// part are copied in one piece.
+func (t *Table) appendElements(list []Value, first, count int) []Value {
+	for i, end := first, first+count; i < end; {
+		if i < 1 || i > len(t.array) {
+			list = append(list, t.GetInt(i))
+			i++
+			continue
+		}
+		piece := t.array[i-1 : min(end-1, len(t.array))]
+		list = append(list, piece...)
+		i += len(piece)
+	}
+	return list
+}
+
 // GetString returns t[name] without metamethods.
 func (t *Table) GetString(name string) Value {
 	if p := t.findString(String(name), hashString(name)); p != nil {
