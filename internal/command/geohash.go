@@ -1,6 +1,10 @@
 package command
 
-import "math"
+import (
+	"encoding/base32"
+	"encoding/binary"
+	"math"
+)
 
 // A position on earth is a cell of a grid. The grid divides longitude and latitude into 2^step
 // parts each. A cell's number interleaves the bits of both parts, with latitude in the even bits.
@@ -103,17 +107,22 @@ func geoPosition(score float64) (long, lat float64) {
 	return middle(gather(bits>>1), geoLongMax), middle(gather(bits), geoLatMax)
 }
 
-// geoAlphabet has the digits of geohash strings.
-const geoAlphabet = "0123456789bcdefghjkmnpqrstuvwxyz"
+// geoBase32 is the encoding of a standard geohash: the digits, and the letters but a, i, l and o.
+var geoBase32 = base32.NewEncoding("0123456789bcdefghjkmnpqrstuvwxyz").WithPadding(base32.NoPadding)
 
-// geoString returns the standard geohash of a score's position. It has 52 bits, so the last of the
-// 11 digits is always 0.
-func geoString(score float64) (text [11]byte) {
+// geoString returns the reply of GEOHASH: a standard geohash of ten characters, and a "0".
+//
+// The standard grid reaches the poles, unlike that of scores, so the position is encoded again. Ten
+// characters are the 50 bits of a cell at step 25, and the zero bits after them give the "0".
+func geoString(score float64) [11]byte {
+	const step, pole = 25, 90
 	long, lat := geoPosition(score)
-	bits := geoEncode(long, lat, 90, geoStepMax).bits
-	for i := range 10 {
-		text[i] = geoAlphabet[bits>>(52-(i+1)*5)&0x1f]
-	}
-	text[10] = geoAlphabet[0]
-	return text
+	cell := geoEncode(long, lat, pole, step)
+
+	// Longitude 180 is one column beyond the grid. The shift drops that bit, which makes it -180.
+	var number [8]byte
+	binary.BigEndian.PutUint64(number[:], cell.bits<<(64-2*step))
+	var text [13]byte
+	geoBase32.Encode(text[:], number[:])
+	return [11]byte(text[:])
 }
