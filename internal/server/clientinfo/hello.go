@@ -1,7 +1,7 @@
 package clientinfo
 
 import (
-	"github.com/kevydb/kevy/internal/base/ascii"
+	"github.com/kevydb/kevy/internal/base/option"
 	"github.com/kevydb/kevy/internal/command"
 )
 
@@ -25,40 +25,50 @@ type Hello struct {
 	KeepAlive      bool
 }
 
+var helloOptions = option.New("AUTH user password", "SETNAME name", "KEEPALIVE")
+
 // ParseHello reads HELLO [version [AUTH user password] [SETNAME name] [KEEPALIVE]]. It only parses,
 // so that an error in a later option leaves the connection as it was. The result aliases args.
 func ParseHello(args [][]byte) (h Hello, bad string) {
-	// Options are allowed only after a version. Clients fall back to RESP2 on the code NOPROTO.
-	if len(args) >= 2 {
-		n, ok := command.ParseInt(args[1])
-		if !ok {
-			return h, "ERR Protocol version is not an integer or out of range"
-		}
-		if n < 2 || n > 3 {
-			return h, "NOPROTO unsupported protocol version"
-		}
-		h.Proto = int(n)
+	if len(args) < 2 {
+		return Hello{}, ""
+	}
+	if h.Proto, bad = parseProtocol(args[1]); bad != "" {
+		return Hello{}, bad
 	}
 
-	for i := 2; i < len(args); i++ {
-		more := len(args) - 1 - i
-		switch {
-		case ascii.EqualFold(args[i], "auth") && more >= 2:
-			h.Auth, h.User, h.Password = true, args[i+1], args[i+2]
-			i += 2
-		case ascii.EqualFold(args[i], "setname") && more >= 1:
-			if !ValidAttr(args[i+1]) {
-				return h, MsgBadName
+	r := helloOptions.Read(args[2:])
+	for r.Next() {
+		switch r.Word {
+		case "AUTH":
+			h.User, h.Password = r.Values[0], r.Values[1]
+		case "SETNAME":
+			h.Name = r.Values[0]
+			if !ValidAttr(h.Name) {
+				return Hello{}, MsgBadName
 			}
-			h.Named, h.Name = true, args[i+1]
-			i++
-		case ascii.EqualFold(args[i], "keepalive"):
-			h.KeepAlive = true
-		default:
-			return h, "ERR Syntax error in HELLO option '" + string(args[i]) + "'"
 		}
 	}
+	if len(r.Rest) > 0 {
+		return Hello{}, "ERR Syntax error in HELLO option '" + string(r.Rest[0]) + "'"
+	}
+	h.Auth, h.Named = r.Has("AUTH"), r.Has("SETNAME")
+	h.KeepAlive = r.Has("KEEPALIVE")
 	return h, ""
+}
+
+// parseProtocol reads a version of RESP.
+func parseProtocol(arg []byte) (version int, bad string) {
+	switch string(arg) {
+	case "2":
+		return 2, ""
+	case "3":
+		return 3, ""
+	}
+	if _, ok := command.ParseInt(arg); ok {
+		return 0, "NOPROTO unsupported protocol version"
+	}
+	return 0, "ERR Protocol version is not an integer or out of range"
 }
 
 // ValidAttr reports whether b, a name or a library attribute, has only printable characters and no
