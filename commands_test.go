@@ -295,19 +295,19 @@ func testStreams(t *testing.T, c kevy.Commands) {
 
 func testGeo(t *testing.T, c kevy.Commands) {
 	t.Helper()
-	depot := kevy.Place{Member: "Depot", Lon: 13.418207, Lat: 38.064931}
-	kiosk := kevy.Place{Member: "Kiosk", Lon: 14.993512, Lat: 37.548106}
+	depot := kevy.Place{Member: "Depot", Lon: 25.871054, Lat: 58.204719}
+	kiosk := kevy.Place{Member: "Kiosk", Lon: 24.412377, Lat: 57.318642}
 	results{
 		{show(c.GeoAdd("stops", depot, kiosk)), "2 <nil>"},
-		{show(c.GeoDist("stops", "Depot", "Kiosk")), "149892.9538 true <nil>"},
+		{show(c.GeoDist("stops", "Depot", "Kiosk")), "131156.5823 true <nil>"},
 		{show(c.GeoDist("stops", "Depot", "?")), "0 false <nil>"},
 		{show(c.GeoPos("stops", "?")), "{ 0 0 0} false <nil>"},
 	}.check(t)
-	near, err := c.GeoSearchN("stops", 15, 37, 200_000, 9)
-	if len(near) != 2 || near[0].Member != "Kiosk" || int(near[0].Distance) != 60966 || err != nil {
+	near, err := c.GeoSearchN("stops", 24, 57, 190_000, 9)
+	if len(near) != 2 || near[0].Member != "Kiosk" || int(near[0].Distance) != 43298 || err != nil {
 		t.Errorf("GeoSearchN: %+v, %v", near, err)
 	}
-	if p, ok, err := c.GeoPos("stops", "Kiosk"); !ok || err != nil || p.Lon-14.993512 > 1e-5 || p.Lat < 37.5 {
+	if p, ok, err := c.GeoPos("stops", "Kiosk"); !ok || err != nil || p.Lon-24.412377 > 1e-5 || p.Lat < 57.3 {
 		t.Errorf("GeoPos: %+v, %v", p, err)
 	}
 }

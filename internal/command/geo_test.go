@@ -13,17 +13,17 @@ import (
 func init() { effectCases = append(effectCases, geoEffectCases...) }
 
 var geoEffectCases = []effectCase{
-	{"", "GEOADD k 13.418207 38.064931 p", "ZADD k 3479099814831983 p", ":1\r\n"},
-	{"GEOADD k 13.418207 38.064931 p", "GEOADD k CH 13.418207 38.064931 p", "", ":0\r\n"},
-	{"GEOADD k 13.418207 38.064931 p", "GEORADIUS k 13 38 100 km STORE d", "ZADD d 3479099814831983 p", ":1\r\n"},
-	{"GEOADD k 13.418207 38.064931 p", "GEORADIUS k 13 38 100 km", "", ""},
-	{"SET d 1", "GEORADIUS k 13 38 100 km STORE d", "DEL d", ":0\r\n"},
-	{"GEOADD k 13.418207 38.064931 p", "GEORADIUSBYMEMBER k p 1 km STOREDIST k", "DEL k; ZADD k 0 p", ":1\r\n"},
+	{"", "GEOADD k 25.871054 58.204719 p", "ZADD k 3713972409568157 p", ":1\r\n"},
+	{"GEOADD k 25.871054 58.204719 p", "GEOADD k CH 25.871054 58.204719 p", "", ":0\r\n"},
+	{"GEOADD k 25.871054 58.204719 p", "GEORADIUS k 26 58 100 km STORE d", "ZADD d 3713972409568157 p", ":1\r\n"},
+	{"GEOADD k 25.871054 58.204719 p", "GEORADIUS k 26 58 100 km", "", ""},
+	{"SET d 1", "GEORADIUS k 26 58 100 km STORE d", "DEL d", ":0\r\n"},
+	{"GEOADD k 25.871054 58.204719 p", "GEORADIUSBYMEMBER k p 1 km STOREDIST k", "DEL k; ZADD k 0 p", ":1\r\n"},
 	{
-		"GEOADD k 13.418207 38.064931 p", "GEOSEARCHSTORE d k FROMLONLAT 13 38 BYBOX 300 300 km",
-		"ZADD d 3479099814831983 p", ":1\r\n",
+		"GEOADD k 25.871054 58.204719 p", "GEOSEARCHSTORE d k FROMLONLAT 26 58 BYBOX 300 300 km",
+		"ZADD d 3713972409568157 p", ":1\r\n",
 	},
-	{"", "GEOSEARCHSTORE d k FROMLONLAT 13 38 BYBOX 300 300 km", "", ":0\r\n"},
+	{"", "GEOSEARCHSTORE d k FROMLONLAT 26 58 BYBOX 300 300 km", "", ":0\r\n"},
 }
 
 // TestGeoBits checks that every score can be read as a position, even if the conversion is not
@@ -32,7 +32,7 @@ func TestGeoBits(t *testing.T) {
 	for score, want := range map[float64]uint64{
 		math.Inf(1): 0, math.Inf(-1): 1 << 63, -5: 0xfffffffffffffffb, 1e19: 0x8ac7230489e80000, 1e300: 0,
 		9.3e18: 0x81103cb9fb220000, -1e300: 1 << 63,
-		3479099814831983: 3479099814831983, 2.9: 2,
+		3713972409568157: 3713972409568157, 2.9: 2,
 	} {
 		if got := geoBits(score); got != want {
 			t.Errorf("%v: %x, want %x", score, got, want)

@@ -19,7 +19,7 @@ var bitExamples = map[string][][]string{
 		{"SETBIT a 4294967296 1"},
 	},
 	"bitop": {
-		{"SET a foobar", "SET b abc EX 9", "BITOP AND c a b"},
+		{"SET a lantern", "SET b wick EX 9", "BITOP AND c a b"},
 		{"SET a 1", "BITOP NOT a a"},
 		{"SET c 1 EX 9", "BITOP OR c a b"},
 		{"SET c 1 EX 9", "SET a x", "BITOP XOR c a"},

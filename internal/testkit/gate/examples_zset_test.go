@@ -34,7 +34,7 @@ var zsetExamples = map[string][][]string{
 	},
 	"zdiffstore": {{"ZADD a 1 x 2 y", "ZADD b 3 y", "EXPIRE b 100", "ZDIFFSTORE b 2 a b"}},
 	"geoadd": {
-		{"GEOADD a 13.418207 38.064931 x 14.993512 37.548106 y"},
+		{"GEOADD a 25.871054 58.204719 x 24.412377 57.318642 y"},
 		{"GEOADD a 1 2 x", "GEOADD a CH XX 2 3 x"},
 	},
 	"geosearchstore": {

@@ -10,7 +10,7 @@ import (
 )
 
 var keyAlphabet = []string{
-	"a", "b", "c", "d", "k:1", "k:2", "k:3", "", "\x00\xff", "with space", "h[a]llo", "user:*",
+	"a", "b", "c", "d", "k:1", "k:2", "k:3", "", "\x00\xff", "with space", "job[1].q", "user:*",
 	"{tag}x", "{tag}y",
 }
 
@@ -27,7 +27,7 @@ var intAlphabet = []string{
 }
 
 var floatAlphabet = []string{
-	"1.5", "0.1", "0.2", "-1.1", "3.0e3", "5.0", "1e400", "nan", "inf", "-inf", "+inf", "1e-5", ".5", "5.",
+	"1.5", "0.1", "0.2", "-1.1", "8.0e4", "5.0", "1e400", "nan", "inf", "-inf", "+inf", "1e-5", ".5", "5.",
 	" 1.5", "1.5 ", "0.30000000000000004", "1e17", "123456789.123456789", "-0.0", "3.3", "1e300",
 }
 
@@ -63,7 +63,7 @@ var unixMillisAlphabet = []string{
 }
 
 var patternAlphabet = []string{
-	"*", "k:*", "?", "[ab]", "[^ab]", "[a-c]", "h\\[a\\]llo", "h[a]llo", "user:\\*", "user:*", "", "**",
+	"*", "k:*", "?", "[ab]", "[^ab]", "[a-c]", "job\\[1\\].q", "job[1].q", "user:\\*", "user:*", "", "**",
 	"[", "[a", "\\", "*:?", "[c-a]", "a*b", "nosuch", "\\a", "[\\a]",
 }
 

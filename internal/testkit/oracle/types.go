@@ -71,8 +71,8 @@ var typePools = map[string][]string{
 	"Y":   {"u8", "i8", "u4", "i5", "u63", "i64", "u64", "u1", "x"},
 	"V":   {"0", "1", "-1", "15", "255", "300", "9223372036854775807", "x"},
 	"D":   {"WRAP", "SAT", "foo"},
-	"P":   {"13.418207 38.064931", "14.993512 37.548106", "2.35 48.85", "-0.12 51.5", "200 1", "0 0"},
-	"R":   {"200 km", "100 mi", "5000000 m", "1 ft", "x km"},
+	"P":   {"25.871054 58.204719", "24.412377 57.318642", "2.35 48.85", "-0.12 51.5", "200 1", "0 0"},
+	"R":   {"190 km", "100 mi", "5000000 m", "1 ft", "x km"},
 	"t":   {"0.01", "0.02", "x", "-1"},
 }
 
@@ -247,8 +247,8 @@ var typeForms = []form{
 	{6, true, "GEOADD g P m"},
 	{2, false, "GEODIST g m m km"},
 	{2, true, "GEOHASH g m m"},
-	{2, true, "GEOSEARCH g FROMLONLAT 15 37 BYRADIUS R ASC"},
-	{2, true, "GEOSEARCHSTORE g g FROMLONLAT 13 38 BYBOX 400 400 km ASC"},
+	{2, true, "GEOSEARCH g FROMLONLAT 24 57 BYRADIUS R ASC"},
+	{2, true, "GEOSEARCHSTORE g g FROMLONLAT 26 58 BYBOX 380 380 km ASC"},
 	{2, true, "GEOPOS g m"},
 
 	{3, true, "SORT l ALPHA"},
@@ -306,7 +306,7 @@ func (g *Gen) variables() forms.Vars {
 	}
 	maps.Copy(v, forms.Vars{
 		"k": arg(g.key), "v": arg(g.value), "i": arg(g.int),
-		"fl": forms.OneOf("1.5", "0.25", "-1", "x", "5", "3.0e3"),
+		"fl": forms.OneOf("1.5", "0.25", "-1", "x", "5", "8.0e4"),
 		"at": func(*rand.Rand) []string { return g.place() },
 		"#o": arg(func() string { return "#" + g.pick(pools["o"]) }),
 		"ID": arg(func() string { // mostly greater than those before

@@ -155,12 +155,12 @@ func TestBitsAndGeo(t *testing.T) {
 		c.PFAdd(ctx, "p", "a", "b", "a")
 		n, err = c.PFCount(ctx, "p").Result()
 		equal(t, "PFCOUNT", n, err, 2)
-		c.GeoAdd(ctx, "g", &redis.GeoLocation{Name: "Depot", Longitude: 13.418207, Latitude: 38.064931},
-			&redis.GeoLocation{Name: "Kiosk", Longitude: 14.993512, Latitude: 37.548106})
+		c.GeoAdd(ctx, "g", &redis.GeoLocation{Name: "Depot", Longitude: 25.871054, Latitude: 58.204719},
+			&redis.GeoLocation{Name: "Kiosk", Longitude: 24.412377, Latitude: 57.318642})
 		d, err := c.GeoDist(ctx, "g", "Depot", "Kiosk", "km").Result()
-		equal(t, "GEODIST", int(d), err, 149)
+		equal(t, "GEODIST", int(d), err, 131)
 		names, err := c.GeoSearch(ctx, "g", &redis.GeoSearchQuery{
-			Longitude: 15, Latitude: 37, Radius: 100, RadiusUnit: "km",
+			Longitude: 24, Latitude: 57, Radius: 100, RadiusUnit: "km",
 		}).Result()
 		same(t, "GEOSEARCH", names, err, []string{"Kiosk"})
 	})

@@ -81,8 +81,8 @@ class Smoke(unittest.TestCase):
         self.assertEqual(list(map(tuple, r.zrange("z", 0, -1, withscores=True))), [("a", 1.0), ("b", 2.5)])
         self.assertEqual(r.zadd("z", {"a": 0.5}, incr=True), 1.5)
         self.assertEqual(tuple(r.bzpopmax("z", timeout=1)), ("z", "b", 2.5))
-        self.assertEqual(r.geoadd("g", (13.418207, 38.064931, "Depot")), 1)
-        self.assertEqual(r.geosearch("g", longitude=13, latitude=38, radius=100, unit="km"), ["Depot"])
+        self.assertEqual(r.geoadd("g", (25.871054, 58.204719, "Depot")), 1)
+        self.assertEqual(r.geosearch("g", longitude=26, latitude=58, radius=100, unit="km"), ["Depot"])
 
     def test_streams(self):
         r = self.r
