@@ -19,6 +19,9 @@ import (
 //	         1vvvvvxx           x+1 registers are v+1
 //
 // kevy never stores a cached count, because a command that reads the count must not write.
+//
+// The algorithm is by Philippe Flajolet, Eric Fusy, Olivier Gandouet and Frederic Meunier. A part
+// of an element's hash chooses a register, which keeps the longest run of zeros seen in the rest.
 type HLL struct {
 	b     []byte
 	limit int // longest sparse form in bytes; 0: HLLSparseMax

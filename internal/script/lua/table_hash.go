@@ -4,8 +4,11 @@ import (
 	"math"
 )
 
-// hashString is the hash function of Redis's C Lua for strings. Unlike the original it reads all
-// bytes.
+// The order of pairs depends on the hashes of keys, so these are the ones that Lua's authors chose:
+// Roberto Ierusalimschy, Luiz Henrique de Figueiredo and Waldemar Celes.
+
+// hashString is Lua 5.1's hash of a string. It begins with the length, and mixes the bytes in from
+// the last to the first. Lua skips bytes of a long string; Redis reads them all, and so does kevy.
 func hashString(s string) uint32 {
 	h := uint32(len(s))
 	for i := len(s) - 1; i >= 0; i-- {
@@ -14,6 +17,7 @@ func hashString(s string) uint32 {
 	return h
 }
 
+// hashNumber is Lua 5.1's hash of a number: the sum of the two halves of its bits.
 func hashNumber(f float64) uint32 {
 	if f == 0 { // 0 and -0 are one key
 		return 0
