@@ -10,8 +10,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/kevydb/kevy/internal/base/ascii"
 )
 
 // Categories are the names of all categories, in the order of ACL CAT.
@@ -89,7 +87,7 @@ func (u *User) with(words []string, allChannels bool) (*User, error) {
 		if strings.HasPrefix(rule[0], "(") {
 			at, err = c.addSelector(rule, allChannels)
 		} else {
-			err = c.set(rule[0], allChannels)
+			err = c.apply(rule[0], allChannels)
 		}
 		if err != nil {
 			return nil, &ruleError{rule: strings.Join(rule, " "), at: first + at, cause: err}
@@ -153,53 +151,6 @@ func (u *User) addSelector(words []string, allChannels bool) (at int, err error)
 	}
 	u.selectors = append(u.selectors, s)
 	return 0, nil
-}
-
-// set applies a rule of one word to u. REQUIRES: no other goroutine knows u yet.
-func (u *User) set(op string, allChannels bool) error {
-	switch lower := ascii.Lower(op); {
-	case op == "":
-	case lower == "on" || lower == "off":
-		u.Enabled = lower == "on"
-	case lower == "skip-sanitize-payload" || lower == "sanitize-payload":
-		u.SkipSanitize = lower == "skip-sanitize-payload"
-	case lower == "nopass" || lower == "resetpass":
-		u.NoPassword, u.Passwords = lower == "nopass", nil
-	case strings.ContainsRune("><#!", rune(op[0])):
-		return u.setPassword(op)
-	case lower == "clearselectors":
-		u.selectors = u.selectors[:1]
-	case lower == "reset":
-		fresh := newUser(u.Name, allChannels)
-		*u = *fresh
-	default:
-		return u.selectors[0].add(op)
-	}
-	return nil
-}
-
-// setPassword applies a rule about passwords: >password and #hash add one, <password and !hash
-// remove one.
-func (u *User) setPassword(op string) error {
-	hash := op[1:]
-	if op[0] == '>' || op[0] == '<' {
-		hash = Hash([]byte(op[1:]))
-	} else if len(hash) != 2*sha256.Size || strings.Trim(hash, "0123456789abcdef") != "" {
-		return errHash
-	}
-	at := slices.Index(u.Passwords, hash)
-	if op[0] == '>' || op[0] == '#' {
-		if at < 0 {
-			u.Passwords = append(u.Passwords, hash)
-		}
-		u.NoPassword = false
-		return nil
-	}
-	if at < 0 {
-		return errNoPassword
-	}
-	u.Passwords = slices.Delete(u.Passwords, at, at+1)
-	return nil
 }
 
 // Hash returns the form in which a password is kept: its SHA-256 in hex.
