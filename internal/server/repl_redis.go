@@ -5,11 +5,8 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"strconv"
-	"strings"
 	"time"
 
-	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/command/rdb"
@@ -47,117 +44,6 @@ const (
 // unbounded sets no limit for a connection's output. The stream to a Redis replica needs none,
 // because streamTo waits for the replica.
 var unbounded resp.OutputBounds
-
-// replconfCommand is REPLCONF option value ... A Redis replica describes itself with it before
-// PSYNC. Afterwards it reports with REPLCONF ACK what it has applied, and gets no reply.
-func replconfCommand(s *session, args [][]byte) {
-	if len(args)%2 == 0 {
-		s.w.Error(msgSyntax)
-		return
-	}
-
-	// The options only fill s.redisReplica. The PSYNC or SYNC that follows acts on them.
-	for i := 1; i < len(args); i += 2 {
-		value := string(args[i+1])
-		switch {
-		case isName(args[i], "listening-port"):
-			if _, ok := command.ParseInt(args[i+1]); !ok {
-				s.w.Error(msgNotInteger)
-				return
-			}
-			s.redisReplica.port = value
-		case isName(args[i], "ip-address"):
-			if bad := badAnnounced(value); bad != "" {
-				s.w.Error(bad)
-				return
-			}
-			s.redisReplica.host = value
-		case isName(args[i], "capa"):
-			s.redisReplica.can(args[i+1])
-		case isName(args[i], "version"):
-			if !isVersion(value) {
-				s.w.Error("ERR Unrecognized version format: " + value)
-				return
-			}
-			s.redisReplica.version = value
-		case isName(args[i], "rdb-only"):
-			n, ok := command.ParseInt(args[i+1])
-			switch {
-			case !ok:
-				s.w.Error(msgNotInteger)
-				return
-			case n < 0 || n > 1:
-				s.w.Error(command.MsgZeroOrOne)
-				return
-			}
-			s.redisReplica.copyOnly = n == 1
-		case isName(args[i], "rdb-filter-only"):
-			if bad := s.redisReplica.filter(value); bad != "" {
-				s.w.Error(bad)
-				return
-			}
-		case isName(args[i], "ack"):
-			// The connection carries the replication stream now, which any reply would corrupt.
-			if n, ok := command.ParseInt(args[i+1]); ok && s.redisReplica.stream != nil {
-				s.redisReplica.stream.Ack(n)
-			}
-			return
-		case isName(args[i], "getack"): // means something only from a primary; Redis does not reply either
-			return
-		default:
-			s.w.Error("ERR Unrecognized REPLCONF option: " + string(args[i]))
-			return
-		}
-	}
-	s.w.OK()
-}
-
-// can notes one thing that the replica says it can do.
-func (r *redisReplica) can(capa []byte) {
-	r.eof = r.eof || isName(capa, "eof")
-	r.psync2 = r.psync2 || isName(capa, "psync2")
-	r.kevy.Add(string(capa))
-	r.redis8 = r.redis8 || isName(capa, "rdb-channel-repl")
-}
-
-// filter reads rdb-filter-only: the copy has only functions, or nothing at all.
-func (r *redisReplica) filter(parts string) (bad string) {
-	noFunctions := true
-	for part := range strings.FieldsSeq(parts) {
-		if !ascii.EqualFold(part, "functions") {
-			return "ERR Unsupported rdb-filter-only option: " + part
-		}
-		noFunctions = false
-	}
-	r.noKeys, r.noFunctions = true, noFunctions
-	return ""
-}
-
-// isVersion reports whether text is a version as Valkey replicas announce it: three numbers.
-func isVersion(text string) bool {
-	parts := strings.Split(text, ".")
-	for _, part := range parts {
-		if _, err := strconv.ParseUint(part, 10, 8); err != nil {
-			return false
-		}
-	}
-	return len(parts) == 3
-}
-
-// maxHost is the greatest length of an address that a replica announces.
-const maxHost = 255
-
-// badAnnounced returns the error for an address that a replica announces, or "". INFO shows the
-// address in a line of fields, so it must not break that line.
-func badAnnounced(host string) string {
-	switch {
-	case len(host) > maxHost:
-		return fmt.Sprintf("ERR REPLCONF ip-address provided by replica instance is too long: %d bytes", len(host))
-	case strings.ContainsFunc(host, replica.NoAddress):
-		return "ERR REPLCONF ip-address provided by replica instance is no address"
-	}
-	return ""
-}
 
 // psyncCommand is PSYNC replicationid offset: a Redis server becomes a replica of this one.
 func psyncCommand(s *session, args [][]byte) {
