@@ -233,3 +233,11 @@ func TestSyncOnce(t *testing.T) {
 		p.Close()
 	}
 }
+
+func TestWaitAOFOnAReplicaChecksItsArgumentsFirst(t *testing.T) {
+	a, b := start(t, testOptions{}), start(t, testOptions{})
+	c := b.client()
+	c.want("REPLICAOF 127.0.0.1 "+a.port(), "+OK")
+	c.want("WAITAOF x 0 0", "-"+msgNotInteger)
+	c.want("WAITAOF 0 0 0", "-ERR WAITAOF cannot be used with replica instances*")
+}

@@ -86,11 +86,11 @@ func waitaofCommand(s *session, args [][]byte) {
 	dismissed := src.Dismissed() // read before the role, so that no change of the role is missed
 
 	switch {
-	case s.srv.eng.IsReplica():
-		s.w.Error("ERR WAITAOF cannot be used with replica instances. Send it to the primary.")
-		return
 	case bad != "":
 		s.w.Error(bad)
+		return
+	case s.srv.eng.IsReplica():
+		s.w.Error("ERR WAITAOF cannot be used with replica instances. Send it to the primary.")
 		return
 	case local > 0 && s.srv.eng.InMemory():
 		s.w.Error("ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.")
