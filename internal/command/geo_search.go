@@ -248,17 +248,16 @@ func (q *geoQuery) boxSize(args [][]byte) (bad errorText) {
 // conflicts returns the error for options that exclude each other or are missing. name is the
 // command's name as the client spelled it.
 func (q *geoQuery) conflicts(name string) errorText {
+	polygon := q.shape.corners != nil // it needs no middle and no size
 	switch {
 	case q.store != nil && (q.dist || q.hash || q.coord):
 		if q.destination {
 			return "ERR GEOSEARCHSTORE" + msgGeoWith
 		}
 		return "ERR STORE option in GEORADIUS" + msgGeoWith
-	case q.shape.corners != nil && (q.count != 0 || !q.any):
-		return ""
-	case q.form == geoModern && !q.hasMiddle:
+	case q.form == geoModern && !q.hasMiddle && !polygon:
 		return msgGeoFrom + name
-	case q.form == geoModern && !q.hasSize:
+	case q.form == geoModern && !q.hasSize && !polygon:
 		return msgGeoBy + name
 	case q.any && q.count == 0:
 		return msgGeoAny
