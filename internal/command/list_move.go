@@ -63,63 +63,16 @@ func runMove(c *Ctx, l *state.List, from, to side) bool {
 }
 
 func planLMPop(c *Ctx) {
-	if o, ok := parseListPop(c, 1); ok && !runListPop(c, o) {
+	if o, bad := parseMultiPop(c.Args[1:], "left", "right"); bad != "" {
+		c.W.Error(bad)
+	} else if !runListPop(c, o) {
 		c.W.NullArray()
 	}
 }
 
-// listPop has the arguments of LMPOP and BLMPOP.
-type listPop struct {
-	keys  [][]byte
-	side  side
-	count int64
-}
-
-// parseListPop parses numkeys key... LEFT|RIGHT [COUNT n], beginning at position at.
-func parseListPop(c *Ctx, at int) (o listPop, ok bool) {
-	n, good := ParseInt(c.Args[at])
-	if !good || n < 1 {
-		c.W.Error(msgListNumKeys)
-		return o, false
-	}
-	rest := c.Args[at+1:]
-	if n >= int64(len(rest)) {
-		c.W.Error(msgSyntax)
-		return o, false
-	}
-	o.keys, rest = rest[:n], rest[n:]
-	var bad errorText
-	if o.side, bad = parseSide(rest[0]); bad == "" {
-		o.count, bad = parseListCount(rest[1:])
-	}
-	if bad != "" {
-		c.W.Error(bad)
-	}
-	return o, bad == ""
-}
-
-// parseListCount parses [COUNT n]. As in Redis, a wrong number is reported before surplus
-// arguments.
-func parseListCount(args [][]byte) (count int64, bad errorText) {
-	if len(args) == 0 {
-		return 1, ""
-	}
-	if len(args) < 2 || !isWord(args[0], "count") {
-		return 0, msgSyntax
-	}
-	count, ok := ParseInt(args[1])
-	switch {
-	case !ok || count < 1:
-		return 0, msgListCount
-	case len(args) > 2:
-		return 0, msgSyntax
-	}
-	return count, ""
-}
-
 // runListPop pops from the first key that has elements. If there is none, it returns false and
 // replies nothing.
-func runListPop(c *Ctx, o listPop) bool {
+func runListPop(c *Ctx, o multiPop) bool {
 	for _, key := range o.keys {
 		l, ok := listAt(c, key)
 		if !ok {
@@ -128,7 +81,7 @@ func runListPop(c *Ctx, o listPop) bool {
 		if l.Len() > 0 {
 			c.W.Array(2)
 			c.W.Bulk(key)
-			popMany(c, key, &l, o.side, o.count)
+			popMany(c, key, &l, side(o.fromEnd), o.count)
 			return true
 		}
 	}
@@ -193,8 +146,9 @@ func runBMove(c *Ctx, from, to side, timeout []byte) {
 }
 
 func planBLMPop(c *Ctx) {
-	o, ok := parseListPop(c, 2)
-	if !ok {
+	o, bad := parseMultiPop(c.Args[2:], "left", "right")
+	if bad != "" {
+		c.W.Error(bad)
 		return
 	}
 	deadline, bad := secondsArg(c.Args[1], c.Now)

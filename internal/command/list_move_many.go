@@ -41,7 +41,7 @@ func (o *listMove) parseCount(options [][]byte) errorText {
 	}
 	var ok bool
 	if o.count, ok = ParseInt(options[1]); !ok || o.count < 1 {
-		return msgListCount
+		return msgCountPositive
 	}
 	return ""
 }

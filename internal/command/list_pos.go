@@ -10,11 +10,9 @@ import (
 const (
 	msgRankZero = "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... " +
 		"or use negative to start from the end of the list"
-	msgCountNeg    = "ERR COUNT can't be negative"
-	msgMaxLenNeg   = "ERR MAXLEN can't be negative"
-	msgIndexRange  = "ERR index out of range"
-	msgListNumKeys = "ERR numkeys should be greater than 0"
-	msgListCount   = "ERR count should be greater than 0"
+	msgCountNeg   = "ERR COUNT can't be negative"
+	msgMaxLenNeg  = "ERR MAXLEN can't be negative"
+	msgIndexRange = "ERR index out of range"
 )
 
 // positiveArg parses an integer that is at least 0. text is the error for anything else.

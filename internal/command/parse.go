@@ -129,3 +129,36 @@ func limitArgs(values [][]byte) (offset, count int64, bad errorText) {
 	}
 	return offset, count, bad
 }
+
+// multiPop has the arguments of LMPOP, ZMPOP and their blocking forms.
+type multiPop struct {
+	keys    [][]byte
+	fromEnd bool
+	count   int64
+}
+
+// parseMultiPop parses numkeys key... start|end [COUNT n], with the command's words for the two
+// ends. As in Redis, a wrong number is reported before surplus arguments.
+func parseMultiPop(args [][]byte, start, end string) (p multiPop, bad errorText) {
+	n, ok := ParseInt(args[0])
+	if !ok || n < 1 {
+		return p, msgNumKeys
+	}
+	rest := args[1:]
+	if n >= int64(len(rest)) || (!isWord(rest[n], start) && !isWord(rest[n], end)) {
+		return p, msgSyntax
+	}
+	p = multiPop{keys: rest[:n], fromEnd: isWord(rest[n], end), count: 1}
+	rest = rest[n+1:]
+
+	if len(rest) >= 2 && isWord(rest[0], "count") {
+		if p.count, ok = ParseInt(rest[1]); !ok || p.count < 1 {
+			return p, msgCountPositive
+		}
+		rest = rest[2:]
+	}
+	if len(rest) > 0 {
+		return p, msgSyntax
+	}
+	return p, ""
+}

@@ -31,7 +31,7 @@ func planBZPop(c *Ctx, fromTop bool) {
 
 // planBZMPop plans BZMPOP timeout numkeys key... MIN|MAX [COUNT n].
 func planBZMPop(c *Ctx) {
-	p, bad := parseMPop(c.Args[2:])
+	p, bad := parseMultiPop(c.Args[2:], "min", "max")
 	deadline := int64(0)
 	if bad == "" {
 		deadline, bad = secondsArg(c.Args[1], c.Now)

@@ -82,45 +82,8 @@ func popElements(c *Ctx, key []byte, z *state.ZSet, n int, fromTop, nested bool)
 	c.nameEvent(event)
 }
 
-// mpop has the arguments of ZMPOP and BZMPOP.
-type mpop struct {
-	keys    [][]byte
-	fromTop bool
-	count   int64
-}
-
-// parseMPop parses numkeys key... MIN|MAX [COUNT n].
-func parseMPop(args [][]byte) (p mpop, bad errorText) {
-	n, ok := ParseInt(args[0])
-	if !ok || n < 1 {
-		return p, msgNumKeys
-	}
-	if n > int64(len(args)-2) {
-		return p, msgSyntax
-	}
-	p.keys, args = args[1:1+n], args[1+n:]
-	switch {
-	case isWord(args[0], "min"):
-	case isWord(args[0], "max"):
-		p.fromTop = true
-	default:
-		return p, msgSyntax
-	}
-
-	for i := 1; i < len(args); i += 2 {
-		if p.count != 0 || !isWord(args[i], "count") || i+1 == len(args) {
-			return p, msgSyntax
-		}
-		if p.count, ok = ParseInt(args[i+1]); !ok || p.count < 1 {
-			return p, msgCountPositive
-		}
-	}
-	p.count = max(1, p.count)
-	return p, ""
-}
-
 func planZMPop(c *Ctx) {
-	p, bad := parseMPop(c.Args[1:])
+	p, bad := parseMultiPop(c.Args[1:], "min", "max")
 	if bad != "" {
 		c.W.Error(bad)
 		return
@@ -131,7 +94,7 @@ func planZMPop(c *Ctx) {
 }
 
 // runMPop pops from the first key that exists. If none does, it returns false and replies nothing.
-func runMPop(c *Ctx, p *mpop) (replied bool) {
+func runMPop(c *Ctx, p *multiPop) (replied bool) {
 	for _, key := range p.keys {
 		z, found, ok := peekZSet(c, key)
 		if !ok {
@@ -144,7 +107,7 @@ func runMPop(c *Ctx, p *mpop) (replied bool) {
 		c.W.Array(2)
 		c.W.Bulk(key)
 		c.W.Array(n)
-		popElements(c, key, &z, n, p.fromTop, true)
+		popElements(c, key, &z, n, p.fromEnd, true)
 		return true
 	}
 	return false
