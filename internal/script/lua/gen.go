@@ -31,7 +31,7 @@ type listing struct {
 func generate(u *unit, f *funcExpr) *proto {
 	p := &proto{
 		source: u.name, lineDefined: int(f.line), upvals: f.captures,
-		params: len(f.params), vararg: f.vararg, needsArg: f.arg != nil && !f.usesVararg,
+		params: len(f.params), vararg: f.vararg, packsExtras: f.arg != nil && !f.usesVararg,
 		escapes: make([]bool, len(f.params)),
 	}
 	for i, v := range f.params {

@@ -25,7 +25,7 @@ func (t *thread) enter(f, next *Call, fn *Function, args *window, nargs int) {
 	clear(regs[n:max(p.nilTo, n)])
 	if p.vararg {
 		next.args = args.values(nargs)[n:]
-		if p.needsArg {
+		if p.packsExtras {
 			t.frame = f
 			regs[p.params] = tableValue(t.argTable(next.args))
 		}

@@ -407,7 +407,7 @@ func (t *thread) closure(f *Call, p *proto) *Function {
 	}
 	fn.upvals = fn.upvals[:n]
 	for i, u := range p.upvals {
-		if u.inStack {
+		if u.isRegister {
 			fn.upvals[i] = t.openUpvalue(f, u.index)
 		} else {
 			fn.upvals[i] = f.fn.upvals[u.index]

@@ -6,7 +6,7 @@ type proto struct {
 	lineDefined int    // 0 for the main function
 	params      int
 	vararg      bool // takes ...
-	needsArg    bool // has the old local variable arg, a table of the extra arguments
+	packsExtras bool // has the old local variable arg, a table of the extra arguments
 	maxStack    int  // registers
 	nilTo       int  // the machine sets registers without an argument to nil up to here
 
@@ -16,15 +16,15 @@ type proto struct {
 	consts  []Value
 	konst   *window // the first constants
 	protos  []*proto
-	upvals  []upvalDesc
+	upvals  []captureSource
 	escapes []bool // for each parameter: whether the function may pass its value on
 }
 
-// upvalDesc says where a new closure finds an upvalue: in a register of the enclosing function, or
+// captureSource says where a new closure finds an upvalue: in a register of the enclosing function, or
 // among that function's upvalues.
-type upvalDesc struct {
-	inStack bool
-	index   int
+type captureSource struct {
+	isRegister bool
+	index      int
 }
 
 // size returns the memory of a function's code, with the functions inside it.

@@ -70,9 +70,9 @@ func (r *resolver) capture(v *variable, at position) int {
 	if i := slices.Index(f.upvalues, v); i >= 0 {
 		return i
 	}
-	from := upvalDesc{inStack: true, index: v.register}
+	from := captureSource{isRegister: true, index: v.register}
 	if v.owner != r.outer.fn {
-		from = upvalDesc{index: r.outer.capture(v, at)}
+		from = captureSource{index: r.outer.capture(v, at)}
 	}
 	if len(f.upvalues) == maxUpvalues {
 		r.reportLimit(at, f, maxUpvalues, "upvalues")

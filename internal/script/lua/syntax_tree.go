@@ -86,8 +86,8 @@ type (
 		usesVararg bool
 		arg        *variable // a function with "..." has the variable arg of Lua 5.0
 		body       block
-		upvalues   []*variable // scope: the variables of outer functions that it uses,
-		captures   []upvalDesc // scope: and where the enclosing function has them
+		upvalues   []*variable     // scope: the variables of outer functions that it uses,
+		captures   []captureSource // scope: and where the enclosing function has them
 	}
 )
 

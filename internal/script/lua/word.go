@@ -1,7 +1,8 @@
 package lua
 
 // word is an instruction of the machine: an operation, three operands a, b and c of one byte each,
-// and an operand d of four bytes.
+// and an operand d of four bytes. The machine has registers and upvalues, a design that comes from
+// Lua 5 by Roberto Ierusalimschy, Luiz Henrique de Figueiredo and Waldemar Celes.
 type word uint64
 
 func makeWord(op operation, a, b, c, d int) word {
