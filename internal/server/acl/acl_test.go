@@ -197,6 +197,7 @@ func TestLog(t *testing.T) {
 func FuzzRules(f *testing.F) {
 	f.Add("on >pw %R~a* &news.* +@all -@string +config|get (~b +get) db=1,2")
 	f.Add("reset allkeys allchannels +select|1 -client|kill clearselectors")
+	f.Add("(+get ~f(x)) (+publish &news(1)) (~b +set) ~g(y) >pass(word)")
 	f.Fuzz(func(t *testing.T, rules string) {
 		u, err := newUser("alice", false).with(strings.Fields(rules), false)
 		if err != nil {

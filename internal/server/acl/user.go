@@ -121,7 +121,7 @@ func groupSelectors(words []string) (rules [][]string, err error) {
 	for at := 0; at < len(words); {
 		n := 1
 		if strings.HasPrefix(words[at], "(") {
-			n += slices.IndexFunc(words[at:], func(w string) bool { return strings.HasSuffix(w, ")") })
+			n = selectorLength(words[at:])
 		}
 		if n == 0 {
 			return nil, &ruleError{rule: strings.Fields(words[at])[0], at: at, cause: errUnmatched}
@@ -130,6 +130,30 @@ func groupSelectors(words []string) (rules [][]string, err error) {
 		at += n
 	}
 	return rules, nil
+}
+
+// selectorLength returns the number of words of the selector that words begin with, or 0 if it
+// does not end. It usually ends at the first word with a closing parenthesis.
+func selectorLength(words []string) int {
+	n := 1 + slices.IndexFunc(words, func(w string) bool { return strings.HasSuffix(w, ")") })
+	if n == 0 {
+		return 0
+	}
+
+	// A pattern may end with a parenthesis too. ACL SAVE writes "(+get ~f(x))" as "(~f(x) resetchannels
+	// -@all +get)", and that must load again. This form has @all, and ends with a rule about commands.
+	hasAll := false
+	for i, w := range words {
+		if i >= n && strings.HasPrefix(w, "(") {
+			break
+		}
+		rule, closes := strings.CutSuffix(w, ")")
+		hasAll = hasAll || rule == "-@all" || rule == "+@all"
+		if closes && hasAll && strings.IndexAny(rule, "+-") == 0 {
+			n = i + 1
+		}
+	}
+	return n
 }
 
 // addSelector adds the selector whose words, with their parentheses, are given. A word may hold
