@@ -64,7 +64,7 @@ type Server struct {
 
 // Start starts a server with an empty bucket and sets the credentials in the environment. Where
 // versitygw can't be had the test is skipped, unless CI is set: there it fails.
-func Start(t *testing.T) *Server {
+func Start(t testing.TB) *Server {
 	t.Helper()
 	tier.Long(t)
 	bin, err := binary()

@@ -22,7 +22,7 @@ import (
 const keyFlag = "--archive-key-file"
 
 // newKey returns the name of a new key file.
-func newKey(t *testing.T) string {
+func newKey(t testing.TB) string {
 	name := filepath.Join(t.TempDir(), "backup.key")
 	out := tool(t, 0, "archive", "keygen", name)
 	contains(t, out, "the backup is lost")
@@ -30,7 +30,7 @@ func newKey(t *testing.T) string {
 	return name
 }
 
-func lacks(t *testing.T, text string, parts ...string) {
+func lacks(t testing.TB, text string, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
 		if strings.Contains(text, part) {

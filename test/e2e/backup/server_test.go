@@ -27,7 +27,7 @@ func TestMain(m *testing.M) {
 	os.Exit(proc.Main(m))
 }
 
-func must(t *testing.T, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -43,13 +43,13 @@ func newArchive(t *testing.T) string {
 
 func folderOf(url string) string { return strings.TrimPrefix(url, "file://") }
 
-func newDir(t *testing.T) string { return filepath.Join(t.TempDir(), "data") }
+func newDir(t testing.TB) string { return filepath.Join(t.TempDir(), "data") }
 
 // server is a kevy with an archive.
 type server struct {
 	*proc.Server
 	wire.Client
-	t *testing.T
+	t testing.TB
 }
 
 func archiveFlags(url string, more ...string) []string {
@@ -58,7 +58,7 @@ func archiveFlags(url string, more ...string) []string {
 	}, more...)
 }
 
-func start(t *testing.T, dir, url string, flags ...string) *server {
+func start(t testing.TB, dir, url string, flags ...string) *server {
 	t.Helper()
 	p := proc.StartIn(t, dir, archiveFlags(url, flags...)...)
 	t.Cleanup(func() {
@@ -100,7 +100,7 @@ func moment() string {
 	return fmt.Sprint(time.Now().UnixMilli())
 }
 
-func contains(t *testing.T, text string, parts ...string) {
+func contains(t testing.TB, text string, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
 		if !strings.Contains(text, part) {
@@ -110,7 +110,7 @@ func contains(t *testing.T, text string, parts ...string) {
 }
 
 // tool runs kevy, checks its exit code, and returns all that it has printed.
-func tool(t *testing.T, want int, args ...string) string {
+func tool(t testing.TB, want int, args ...string) string {
 	t.Helper()
 	code, out, errs := proc.Run(t, args...)
 	if code != want {
@@ -120,7 +120,7 @@ func tool(t *testing.T, want int, args ...string) string {
 }
 
 // restores checks that a restore gives the state with a digest, and returns the new directory.
-func restores(t *testing.T, digest, from string, flags ...string) (dir string) {
+func restores(t testing.TB, digest, from string, flags ...string) (dir string) {
 	t.Helper()
 	dir = newDir(t)
 	contains(t, tool(t, 0, append([]string{"restore", "--verbose", "--from", from, "--to", dir}, flags...)...), digest)
