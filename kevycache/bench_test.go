@@ -24,10 +24,12 @@ const benchKeys = 1000
 // writes and of invalidation.
 func BenchmarkCaches(b *testing.B) {
 	for _, oneIn := range []int{1000, 100, 10, 1} {
-		b.Run(fmt.Sprintf("one-in-%d/redis", oneIn), func(b *testing.B) {
-			s := proc.PeerForTest(b, "redis88", "--appendonly", "yes", "--hz", "10")
-			measure(b, s, oneIn, func() *Cache[string] { return tracking(b, s) })
-		})
+		for _, name := range []string{"redis", "redis-with-pings"} {
+			b.Run(fmt.Sprintf("one-in-%d/%s", oneIn, name), func(b *testing.B) {
+				s := proc.PeerForTest(b, "redis88", "--appendonly", "yes", "--hz", "10")
+				measure(b, s, oneIn, func() *Cache[string] { return tracking(b, s, name != "redis") })
+			})
+		}
 		for _, machine := range [][2]string{{"2", "1"}, {"16", "1"}, {"16", "8"}} {
 			b.Run(fmt.Sprintf("one-in-%d/kevy-%sshards-%sloops", oneIn, machine[0], machine[1]), func(b *testing.B) {
 				s := proc.ForTest(b, "--shards", machine[0], "--loops", machine[1])
@@ -37,8 +39,9 @@ func BenchmarkCaches(b *testing.B) {
 	}
 }
 
-// tracking returns a cache that CLIENT TRACKING invalidates. It sends no pings, so it has no limit.
-func tracking(b *testing.B, s *proc.Server) *Cache[string] {
+// tracking returns a cache that CLIENT TRACKING invalidates. Only with pings could it notice a
+// silent link as soon as kevy's caches do.
+func tracking(b *testing.B, s *proc.Server, pings bool) *Cache[string] {
 	c := &Cache[string]{options: Options{Prefixes: users, MaxStaleness: time.Hour}, flights: map[string]*flight[string]{}}
 	c.entries, _ = simplelru.NewLRU[string, string](benchKeys, nil)
 	listen := func(conn *wire.Conn) {
@@ -47,6 +50,9 @@ func tracking(b *testing.B, s *proc.Server) *Cache[string] {
 		conn.Timeout = time.Hour
 		_, _ = conn.Do("HELLO", "3")
 		push, err := conn.Must("CLIENT", "TRACKING", "ON", "BCAST", "PREFIX", users[0])
+		if pings {
+			go ping(conn)
+		}
 		for ; err == nil; push, err = conn.Read() {
 			c.confirm(time.Now())
 			for _, key := range strings.Fields(push.Flat())[1:] {
@@ -63,6 +69,15 @@ func tracking(b *testing.B, s *proc.Server) *Cache[string] {
 		}
 	}()
 	return c
+}
+
+// ping sends two pings a second until the connection is closed.
+func ping(conn *wire.Conn) {
+	for range time.Tick(time.Second / 2) {
+		if conn.Queue(wire.Bytes("PING")); conn.Flush() != nil {
+			return
+		}
+	}
 }
 
 func measure(b *testing.B, s *proc.Server, oneIn int, newCache func() *Cache[string]) {
