@@ -351,6 +351,8 @@ var semantics = []string{
 	`local t = {} for i = 1, 20 do t[i] = i end for i = 1, 20, 2 do t[i] = nil end show(#t) for k in pairs(t) do t[k] = nil end show(next(t), #t)`,
 	`local t = {5, 2, 8, 1} table.sort(t, function(a, b) return a > b end) show(unpack(t)) table.insert(t, 1, 0) table.insert(t, 9) show(table.remove(t), table.remove(t, 1), table.remove(t, 20), #t, table.remove({}))`,
 	`show(tostring(1e15), tostring(-0), 1e14, 0.1 + 0.2, 100 / 3, 3.0, 1e300 * 1e10, tostring(2 ^ 63), 2 ^ 31, -1e-7, 5e-324) show(0, -0) show(-0)`,
+	`local x = {} if not (x or -0) then show(1) end show(not (x and (x or -0))) show(0)`,
+	`local x repeat until x or -0 show(0)`,
 	`show(select(-1, 1, 2, 3)) show(select(2, 1)) show(select('#')) show(type(next), type(nil), tonumber('0x1p4'), tonumber('z', 36), tonumber('8', 8), tonumber('1e1'), tonumber(''), tonumber('1 2'))`,
 	`local s = '' for w in ('a,b,c'):gmatch('%w') do s = s .. w end show(s, #s) s = 'x' for i = 1, 300 do s = s .. i end show(#s, s:sub(-5))`,
 	`local a = 'abc' local b = a .. 'd' local c = a .. 'e' local d = b .. 'f' local e = b .. 'g' show(a, b, c, d, e)`,

@@ -112,8 +112,19 @@ func (p *parser) unary(op tokenKind, operand expr) expr {
 		return p.constant(Bool(!c.value.Truthy()))
 	case c != nil && op == tokMinus && c.value.isNumber():
 		return p.constant(number(-c.value.num()))
+	case op == tokNot:
+		operand = tested(operand)
 	}
 	return &unaryExpr{p.here(), op, operand, p.taken.line}
+}
+
+// tested prepares an expression of which only the truth is used. A number at its end is never
+// loaded, so the -0 of "not (x or -0)" does not become the function's zero: see generator.constant.
+func tested(e expr) expr {
+	if last := asNumeral(lastOperand(e)); last != nil {
+		last.value = Bool(true)
+	}
+	return e
 }
 
 // binary makes the node of an operator, or computes it if the operands are numbers. Scripts can

@@ -151,7 +151,7 @@ func (p *parser) statement() stmt {
 	case p.accept(tokRepeat):
 		body := p.loopBody()
 		p.expectCloser(tokUntil, keyword, line)
-		return &repeatStmt{clause{p.expression(), body}}
+		return &repeatStmt{clause{tested(p.expression()), body}}
 	case p.accept(tokBreak):
 		if !p.inLoop {
 			p.fail("no loop to break")
