@@ -54,8 +54,8 @@ func Take(tcp net.Conn) net.Conn {
 	return c
 }
 
-// goyield is runtime.Gosched, but stays in the queue of its P and wakes no other thread. The runtime
-// keeps it for other packages (go.dev/issue/67401).
+// goyield is runtime.Gosched, but stays in the queue of its P and wakes no other thread. The
+// runtime keeps it for other packages (go.dev/issue/67401).
 //
 //go:linkname goyield runtime.goyield
 func goyield()

@@ -20,8 +20,8 @@ type proto struct {
 	escapes []bool // for each parameter: whether the function may pass its value on
 }
 
-// captureSource says where a new closure finds an upvalue: in a register of the enclosing function, or
-// among that function's upvalues.
+// captureSource says where a new closure finds an upvalue: in a register of the enclosing
+// function, or among that function's upvalues.
 type captureSource struct {
 	isRegister bool
 	index      int

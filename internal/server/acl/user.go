@@ -140,8 +140,9 @@ func selectorLength(words []string) int {
 		return 0
 	}
 
-	// A pattern may end with a parenthesis too. ACL SAVE writes "(+get ~f(x))" as "(~f(x) resetchannels
-	// -@all +get)", and that must load again. This form has @all, and ends with a rule about commands.
+	// A pattern may end with a parenthesis too. ACL SAVE writes "(+get ~f(x))" as "(~f(x)
+	// resetchannels -@all +get)", and that must load again. This form has @all, and ends with a
+	// rule about commands.
 	hasAll := false
 	for i, w := range words {
 		if i >= n && strings.HasPrefix(w, "(") {
