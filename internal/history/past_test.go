@@ -57,8 +57,7 @@ func (p *past) step() {
 	case r == 1:
 		p.reopen(p.s.E.Close(true))
 	case r == 2:
-		p.fs = p.fs.KillClone() // everything was written, so nothing is lost
-		p.reopen(nil)
+		p.crash()
 	case r < 6:
 		if err := p.s.E.Snapshots().Save(); err != nil {
 			p.t.Fatal(err)
@@ -71,6 +70,13 @@ func (p *past) step() {
 		p.instants[len(p.instants)-1].last = true
 		p.s.Clock.Advance(ms)
 	}
+}
+
+// crash kills the store and opens it again. Everything was written, so nothing is lost.
+func (p *past) crash() {
+	p.t.Helper()
+	p.fs = p.fs.KillClone()
+	p.reopen(nil)
 }
 
 func (p *past) reopen(err error) {

@@ -140,7 +140,7 @@ type part struct {
 func jumpy(p *past) (h *history.History, parts []map[uint64]part) {
 	p.t.Helper()
 	for i := range 400 {
-		p.s.Clock.Advance(int64(p.rng.IntN(41)) - 20)
+		p.s.Clock.Advance(int64(p.rng.IntN(41)) - 17) // it must gain, or all frames would get one time
 		switch i % 4 {
 		case 0:
 			p.s.Do(fmt.Sprintf("MSET a%d 1 b%d 1 c%d 1 d%d 1", i, i, i, i))
@@ -216,7 +216,14 @@ func TestGroupsWhole(t *testing.T) {
 // TestBoundaries asks for cursors around the end of every generation, and for generations that
 // don't exist.
 func TestBoundaries(t *testing.T) {
-	p := live(t, 39, 400) // this seed has crashes and flushes
+	p := live(t, 39, 100)
+	flush := func() { p.s.Do("FLUSHALL") }
+	for _, newGeneration := range []func(){flush, p.crash, flush} {
+		newGeneration()
+		for range 100 {
+			p.step()
+		}
+	}
 	h := p.open()
 	tails := p.s.Cursors()
 	known := 0

@@ -99,7 +99,8 @@ func (x *stockSource) write(r *rand.Rand) {
 	run(x.t, x.e, args...)
 }
 
-// stockWrites has no TTL that ends during a test.
+// stockWrites has no TTL that ends during a test. It leaves out the producers of streams, because a
+// Redis replica does not get them.
 var stockWrites = writes.New(writes.Options{
 	Key: writes.Keys(3),
 	Vars: forms.Vars{
@@ -109,6 +110,7 @@ var stockWrites = writes.New(writes.Options{
 	Favored: []string{
 		"MSET s 1 s 2 s 3", "MOVE s 1", "COPY s s DB 2 REPLACE", "SWAPDB db db", "FLUSHDB", "HSETEX h ttl FIELDS 1 m v",
 	},
+	Without: []string{"IDMP", "IDMPAUTO", "XIDMPRECORD", "XCFGSET"},
 })
 
 // transact runs a transaction that uses several databases.
