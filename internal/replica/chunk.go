@@ -4,11 +4,11 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"strconv"
 	"sync"
 	"time"
 
 	"github.com/klauspost/compress/zstd"
-	"github.com/tidwall/redcon"
 
 	"github.com/kevydb/kevy/internal/client"
 )
@@ -40,6 +40,8 @@ var (
 // epoch is the zero of the steady clock whose readings go over a link.
 var epoch = time.Now()
 
+var crlf = []byte("\r\n")
+
 // chunkWriter has the memory for making chunks.
 type chunkWriter struct{ body, out []byte }
 
@@ -47,11 +49,14 @@ type chunkWriter struct{ body, out []byte }
 func (w *chunkWriter) encode(data []byte, flags byte) []byte {
 	w.body = binary.AppendUvarint(append(w.body[:0], flags), uint64(time.Since(epoch).Milliseconds()))
 	if flags&chunkCompressed != 0 {
-		w.body = chunkEncoder().EncodeAll(data, w.body)
-	} else {
-		w.body = append(w.body, data...)
+		w.body, data = chunkEncoder().EncodeAll(data, w.body), nil
 	}
-	w.out = redcon.AppendBulk(w.out[:0], w.body)
+
+	// Plain data goes straight into the bulk string, which saves a copy.
+	w.out = strconv.AppendInt(append(w.out[:0], '$'), int64(len(w.body)+len(data)), 10)
+	for _, piece := range [][]byte{crlf, w.body, data, crlf} {
+		w.out = append(w.out, piece...)
+	}
 	return w.out
 }
 

@@ -33,8 +33,9 @@ func bit(set bool) uint64 {
 	return 0
 }
 
-// writeShortParts writes the gathered parts, and updates known.
-func (l *Link) writeShortParts(w Output, known []shardState) error {
+// writeShortParts writes the gathered parts, and updates s.known. REQUIRES: s.writing held.
+func (s *sender) writeShortParts(w Output) error {
+	l, known := &s.frames, s.known
 	w.Buf = appendNumbers(w.Buf, uint64(len(l.parts)))
 	for i := range l.parts {
 		p := &l.parts[i]
@@ -46,7 +47,15 @@ func (l *Link) writeShortParts(w Output, known []shardState) error {
 			w.Buf = appendNumbers(w.Buf, g.Generation, uint64(g.Cause), g.Parent, g.ParentOffset, uint64(g.TimeMS), p.offset)
 		}
 		w.Buf = appendNumbers(w.Buf, p.next-p.offset, uint64(p.size()))
-		if err := p.writeFrames(w); err != nil {
+
+		// Frames that fill chunks of their own, as while a replica catches up, skip the copy into w.
+		var err error
+		if p.long != nil || len(p.raw) < chunkBytes || cap(p.raw) > maxPiece {
+			err = p.writeFrames(w)
+		} else if err = s.flush(0); err == nil {
+			err = s.writeChunks(p.raw, 0)
+		}
+		if err != nil {
 			return err
 		}
 	}

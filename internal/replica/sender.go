@@ -36,7 +36,7 @@ func (s *sender) sendParts(numbers [3]uint64, tail []byte) (err error) {
 		err = s.frames.writeParts(out)
 	} else {
 		s.w.Buf = appendNumbers(s.w.Buf, numbers[:]...)
-		err = s.frames.writeShortParts(out, s.known)
+		err = s.writeShortParts(out)
 	}
 	if err != nil {
 		return err
@@ -63,7 +63,11 @@ func (s *sender) flush(lastFlags byte) error {
 	if s.known == nil {
 		return s.write(rest)
 	}
+	return s.writeChunks(rest, lastFlags)
+}
 
+// writeChunks sends bytes of a message in at least one chunk. REQUIRES: s.writing held.
+func (s *sender) writeChunks(rest []byte, lastFlags byte) error {
 	for {
 		data, flags := rest[:min(len(rest), chunkBytes)], byte(0)
 		if rest = rest[len(data):]; len(rest) == 0 {

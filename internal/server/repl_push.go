@@ -49,7 +49,12 @@ func (s *session) ackPushed(numbers [][]byte) {
 func (s *session) pushTo(ctx context.Context) func([]byte) error {
 	unsent, pending := 0, make(chan int, 1)
 	return func(b []byte) error {
-		own := append(resp.TakeBuffer(len(b)), b...)
+		// The loop appends to a large piece those that reach it in the same turn, so it has room for them.
+		room := len(b)
+		if room > pushAhead/4 {
+			room += pushAhead + pushAhead/2
+		}
+		own := append(resp.TakeBuffer(room), b...)
 		s.conn.Post(func() { s.conn.Give(own) })
 
 		for unsent += len(b); unsent >= pushAhead && ctx.Err() == nil; {
