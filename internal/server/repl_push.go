@@ -49,7 +49,7 @@ func (s *session) ackPushed(numbers [][]byte) {
 func (s *session) pushTo(ctx context.Context) func([]byte) error {
 	unsent, pending := 0, make(chan int, 1)
 	return func(b []byte) error {
-		// The loop appends to a large piece those that reach it in the same turn, so it has room for them.
+		// A large piece has room for those that the loop will append to it in the same turn.
 		room := len(b)
 		if room > pushAhead/4 {
 			room += pushAhead + pushAhead/2
