@@ -20,6 +20,8 @@ type Release struct {
 	Databases bool
 	// Groups says that it has replica groups, clusters, FEED.FOLLOW and the relay.
 	Groups bool
+	// Encrypts says that it has archive-key-file.
+	Encrypts bool
 	// Format is the newest data format that it reads.
 	Format int
 }
@@ -33,6 +35,7 @@ var Releases = []Release{
 	{Commit: "2bc5348", Format: 6, Databases: true, Groups: true},
 	{Commit: "18c4b577", Format: 7, Databases: true, Groups: true},
 	{Commit: "ba0e286b", Format: 7, Databases: true, Groups: true},
+	{Commit: "7dffa9b1", Format: 7, Databases: true, Groups: true, Encrypts: true},
 }
 
 // ReleasesVariable is the environment variable that names a folder for the binaries of releases.

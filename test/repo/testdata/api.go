@@ -13,6 +13,8 @@ import (
 	"github.com/kevydb/kevy/internal/loan"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/internal/vfs/removal"
+	"github.com/kevydb/kevy/kevyarchive"
+	"github.com/kevydb/kevy/kevycache"
 	"github.com/kevydb/kevy/kevyserve"
 	"github.com/kevydb/kevy/kevytest"
 	"github.com/kevydb/kevy/log"
@@ -1186,6 +1188,7 @@ var _ *[]string = &new(kevy.Undo).ExceptPrefixes
 var _ **int = &new(kevy.Undo).DB
 var _ *bool = &new(kevy.Undo).Whole
 var _ *kevy.ConflictPolicy = &new(kevy.Undo).OnConflict
+var _ *bool = &new(kevy.Undo).ByField
 var _ *bool = &new(kevy.Undo).Partial
 var _ *int = &new(kevy.Undo).Count
 var _ *bool = &new(kevy.Undo).DryRun
@@ -1196,6 +1199,7 @@ var _ *int = &new(kevy.UndoPart).DB
 var _ *string = &new(kevy.UndoPart).Key
 var _ *string = &new(kevy.UndoPart).Kind
 var _ *string = &new(kevy.UndoPart).Name
+var _ *string = &new(kevy.UndoPart).Path
 var _ **string = &new(kevy.UndoPart).Found
 var _ **string = &new(kevy.UndoPart).Former
 var _ *bool = &new(kevy.UndoPart).Mergeable
@@ -1221,6 +1225,7 @@ var _ *int64 = &new(kevy.UndoResult).Expired
 var _ *int64 = &new(kevy.UndoResult).Conflicts
 var _ *int64 = &new(kevy.UndoResult).Mergeable
 var _ *int64 = &new(kevy.UndoResult).Resolved
+var _ *int64 = &new(kevy.UndoResult).Repairable
 var _ *int64 = &new(kevy.UndoResult).Overwritten
 var _ *int64 = &new(kevy.UndoResult).Collisions
 var _ *int64 = &new(kevy.UndoResult).KeptTransactions
@@ -1250,6 +1255,38 @@ var _ *string = &new(kevy.Version).User
 var _ *string = &new(kevy.Version).Client
 var _ *string = &new(kevy.Version).Command
 var _ *string = &new(kevy.Version).Address
+
+var _ func(ctx context.Context, path string) context.Context = kevyarchive.WithKeyFile
+
+type _ = kevycache.Cache[string]
+
+var _ func(_ *kevycache.Cache[string]) error = (*kevycache.Cache[string]).Close
+var _ func(_ *kevycache.Cache[string], ctx context.Context, key string, load kevycache.Loader[string]) (value string, err error) = (*kevycache.Cache[string]).Get
+var _ func(_ *kevycache.Cache[string], key string) = (*kevycache.Cache[string]).Invalidate
+var _ func(_ *kevycache.Cache[string]) kevycache.Stats = (*kevycache.Cache[string]).Stats
+var _ *error = &kevycache.ErrClosed
+var _ *error = &kevycache.ErrPrefix
+var _ = (func(ctx context.Context, key string) (string, error))(*new(kevycache.Loader[string]))
+var _ func(ctx context.Context, url string, o kevycache.Options) (*kevycache.Cache[string], error) = kevycache.Open[string]
+
+type _ = kevycache.Options
+
+var _ *[]string = &new(kevycache.Options).Prefixes
+var _ *int = &new(kevycache.Options).MaxEntries
+var _ *time.Duration = &new(kevycache.Options).MaxStaleness
+var _ **tls.Config = &new(kevycache.Options).TLS
+
+type _ = kevycache.Stats
+
+var _ *uint64 = &new(kevycache.Stats).Hits
+var _ *uint64 = &new(kevycache.Stats).Misses
+var _ *uint64 = &new(kevycache.Stats).Bypasses
+var _ *uint64 = &new(kevycache.Stats).Invalidations
+var _ *uint64 = &new(kevycache.Stats).Resets
+var _ *int = &new(kevycache.Stats).Entries
+var _ *bool = &new(kevycache.Stats).Live
+var _ *error = &new(kevycache.Stats).Err
+var _ map[kevycache.Stats]int
 
 type _ = kevyserve.Options
 
@@ -1485,10 +1522,13 @@ var _ func(_ *log.Dir, name string, from []log.Cursor) error = (*log.Dir).SetPin
 var _ func(_ *log.Dir, p log.Policy) = (*log.Dir).SetPolicy
 var _ func(_ *log.Dir, id string, cursors []log.Cursor) error = (*log.Dir).SetSnapshot
 var _ func(_ *log.Dir) int = (*log.Dir).Shards
+var _ func(_ *log.Dir) bool = (*log.Dir).Slow
 var _ func(_ *log.Dir) (id string, cursors []log.Cursor) = (*log.Dir).Snapshot
 var _ func(_ *log.Dir, pin string) (bytes int64) = (*log.Dir).Spare
+var _ func(_ *log.Dir) (longest time.Duration) = (*log.Dir).Stalled
 var _ func(_ *log.Dir) <-chan struct{} = (*log.Dir).Stopped
 var _ func(_ *log.Dir, b *log.Back) (next *log.Dir, kept []string, err error) = (*log.Dir).TakeBack
+var _ func(_ *log.Dir) (bytes int64) = (*log.Dir).Unwritten
 var _ func(_ *log.Dir, dir string, x *log.Excerpt) error = (*log.Dir).WriteExcerpt
 
 type _ = log.Encoder
@@ -1662,6 +1702,8 @@ var _ func(_ *log.Log, off uint64) = (*log.Log).SyncThrough
 var _ func(_ *log.Log) time.Duration = (*log.Log).SyncTime
 var _ func(_ *log.Log, c log.Cursor, fn func()) = (*log.Log).SyncTo
 var _ func(_ *log.Log) log.Cursor = (*log.Log).Tail
+var _ func(_ *log.Log) (done bool, err error) = (*log.Log).TryFlush
+var _ func(_ *log.Log, n int) error = (*log.Log).TryReserve
 var _ func(_ *log.Log) uint64 = (*log.Log).Visible
 var _ func(_ *log.Log) log.Cursor = (*log.Log).VisibleTail
 var _ func(_ *log.Log, n int64) = (*log.Log).WarmUp
@@ -1792,13 +1834,17 @@ type _ = log.Reader
 var _ func(_ *log.Reader) []byte = (*log.Reader).Ahead
 var _ func(_ *log.Reader) = (*log.Reader).Close
 var _ func(_ *log.Reader) log.Cursor = (*log.Reader).Cursor
+var _ func(_ *log.Reader) bool = (*log.Reader).Filters
 var _ func(_ *log.Reader) *log.Frame = (*log.Reader).Keep
+var _ func(_ *log.Reader) (uint64, error) = (*log.Reader).Limit
 var _ func(_ *log.Reader, end log.Cursor) = (*log.Reader).MoveEnd
 var _ func(_ *log.Reader) (*log.Frame, error) = (*log.Reader).Next
+var _ func(_ *log.Reader, end uint64) (f *log.Frame, err error) = (*log.Reader).NextBefore
 var _ func(_ *log.Reader, least int, most int) (frames *io.SectionReader, first log.Cursor, err error) = (*log.Reader).NextLong
 var _ func(_ *log.Reader, most int) (raw []byte, first log.Cursor, whole bool, err error) = (*log.Reader).NextRaw
 var _ func(_ *log.Reader, fn func()) (cancel func()) = (*log.Reader).OnAdvance
 var _ func(_ *log.Reader) []byte = (*log.Reader).Raw
+var _ func(_ *log.Reader, offset uint64) error = (*log.Reader).SkipTo
 
 type _ = log.ReaderOptions
 
@@ -2351,6 +2397,7 @@ var _ *error = &snapshot.ErrCorrupt
 var _ *error = &snapshot.ErrNoIndex
 var _ *error = &snapshot.ErrVersion
 var _ func(fsys vfs.FS, path string, db uint16, key []byte, fold func(*effect.Effect) error) (h snapshot.Header, err error) = snapshot.Find
+var _ func(fsys vfs.FS, path string, db uint16, keys [][]byte, fold func(*effect.Effect) error) (snapshot.Header, error) = snapshot.FindAll
 var _ func(id uint64) string = snapshot.FormatID
 
 type _ = snapshot.Header
