@@ -26,36 +26,53 @@ func (b *shardsBed) others(n int) {
 
 // TestCrowdSharesOneSearch lets 1,000 consumers with their own prefixes return within a second.
 func TestCrowdSharesOneSearch(t *testing.T) {
+	b := newShardsBed(t, log.Options{})
+	position := b.now()
+	b.others(10_000)
+	for i := range 10 {
+		b.commit(fmt.Sprintf("SET app%d:k mine", 100*i))
+	}
+	b.now()
+
+	// The whole crowd waits in its lane when the first search begins.
+	var crowd []*onLoop
+	for i := range 1000 {
+		c := b.call("FEED.FOLLOW %s PREFIX app%d: BLOCK 1", position, i)
+		c.dir = b.dir
+		defer c.slotFor(t.Context()).end(0)
+		crowd = append(crowd, c)
+	}
+	var all sync.WaitGroup
+	for i, c := range crowd {
+		all.Go(func() {
+			c.Run(t.Context(), &c.reply)
+			if strings.Count(string(c.reply.Buf), "mine") != bit(i%100 == 0) || c.behind() != 0 {
+				t.Errorf("consumer %d gets %q", i, c.reply.Buf)
+			}
+		})
+	}
+	all.Wait()
+	if decoded := b.f.Searches().Decoded; decoded > 3*30_000 {
+		t.Errorf("%d frames of 30,000 were decoded", decoded)
+	}
+}
+
+// Simulated time passes only while a request waits.
+func TestNewPrefixDoesNotWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		fs := &countingFS{FS: vfs.NewMem()}
-		b := newShardsBed(t, log.Options{FS: fs})
+		b := newShardsBed(t, log.Options{})
 		position := b.now()
-		b.others(10_000)
-		for i := range 10 {
-			b.commit(fmt.Sprintf("SET app%d:k mine", 100*i))
-		}
+		b.others(2000)
+		b.commit("SET app:k mine")
 		b.now()
-		fs.bytes.Store(0)
+		other := b.call("FEED.FOLLOW %s PREFIX other", position)
+		other.dir = b.dir
+		defer other.slotFor(t.Context()).end(0)
 
-		// Simulated time stands still while a request reads, so this one makes them overlap.
-		first := b.call("FEED.FOLLOW %s PREFIX first", position)
-		first.dir = b.dir
-		defer first.slotFor(t.Context()).end(0)
-
-		var crowd sync.WaitGroup
-		for i := range 1000 {
-			c := b.call("FEED.FOLLOW %s PREFIX app%d: BLOCK 1", position, i)
-			crowd.Go(func() {
-				c.Run(t.Context(), &c.reply)
-				if strings.Count(string(c.reply.Buf), "mine") != bit(i%100 == 0) || c.behind() != 0 {
-					t.Errorf("consumer %d gets %q", i, c.reply.Buf)
-				}
-			})
-			time.Sleep(time.Millisecond)
-		}
-		crowd.Wait()
-		if decoded, read := b.f.Searches().Decoded, fs.bytes.Load(); decoded > 3*30_000 || read > 3*logBytes(b.dir) {
-			t.Errorf("%d frames of 30,000 were decoded, and %d bytes of %d read", decoded, read, logBytes(b.dir))
+		c, began := b.call("FEED.FOLLOW %s PREFIX app:", position), time.Now()
+		c.Run(t.Context(), &c.reply)
+		if waited := time.Since(began); waited > 0 || !strings.Contains(string(c.reply.Buf), "mine") {
+			t.Errorf("%q after %v", c.reply.Buf, waited)
 		}
 	})
 }

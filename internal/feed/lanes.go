@@ -15,7 +15,7 @@ import (
 const (
 	// nearFrames is how far a consumer may be behind and still count as one that keeps up.
 	nearFrames = 4 * maxCount
-	// fewFrames is how many frames are not worth waiting for others who need them searched too.
+	// fewFrames is how many frames a poll searches without help from the tailer.
 	fewFrames = 512
 	// timeSlice is how long a request reads before the next one in its lane does. Most requests end
 	// within it, in the order of their arrival.
@@ -88,7 +88,7 @@ type laneSlot struct {
 func (c *consumer) slotFor(ctx context.Context) *laneSlot {
 	s, behind := &laneSlot{ctx: ctx, dir: c.dir, query: c.f.indexOf(c.dir).Query(c.wanted())}, c.behind()
 	c.searched = c.hasPrefixes() && behind > fewFrames
-	s.query.Join(ctx, c.searched && c.by.MayBlock)
+	s.query.Join()
 	if !c.by.MayBlock {
 		return s
 	}

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/kevydb/kevy/log"
 )
@@ -40,9 +39,6 @@ type Index struct {
 	terms     Table[*term]
 	termBytes int
 	newest    termID
-	arrived   time.Time     // of the newest term
-	gathering chan struct{} // closed when a crowd has gathered; nil if nobody waits for that
-	gathered  termID        // the newest term of the last crowd
 
 	pages     map[pageID]*page
 	pageBytes int
@@ -102,7 +98,6 @@ func (x *Index) term(db int, prefix []byte) *term {
 		t = &term{id: x.newest, db: db, prefix: bytes.Clone(prefix)}
 		x.terms.Add(db, prefix, t)
 		x.termBytes += t.bytes()
-		x.arrived = time.Now()
 	}
 	x.clock++
 	t.used = x.clock

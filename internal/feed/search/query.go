@@ -1,21 +1,13 @@
 package search
 
 import (
-	"context"
 	"crypto/sha256"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/kevydb/kevy/internal/base/prefixset"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
-)
-
-// A crowd has gathered when no new prefix has come for gatherPause, or after gatherLimit.
-const (
-	gatherPause = 50 * time.Millisecond
-	gatherLimit = time.Second
 )
 
 // Filter says which frames a consumer must get. Those that name no key are always among them.
@@ -43,44 +35,13 @@ func (x *Index) Query(f Filter) *Query { return &Query{Filter: f, x: x} }
 
 // Join announces a request that will read the log, and must Leave afterwards. Those who read before
 // it will search for its prefixes too.
-//
-// Each new prefix needs another pass over frames that were searched without it. So a request that
-// is far behind first waits while others with new prefixes keep arriving.
-func (q *Query) Join(ctx context.Context, far bool) {
-	x := q.x
-	alone := x.queries.Add(1) == 1
-	if !q.Narrows() {
-		return
+func (q *Query) Join() {
+	q.x.queries.Add(1)
+	if q.Narrows() {
+		q.x.mu.Lock()
+		defer q.x.mu.Unlock()
+		q.register()
 	}
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if !q.register() || alone || !far || q.newest <= x.gathered {
-		return
-	}
-	if x.gathering == nil {
-		x.gathering = make(chan struct{})
-		go x.gather()
-	}
-	gathered := x.gathering
-	x.mu.Unlock()
-	select {
-	case <-gathered:
-	case <-ctx.Done(): // the caller notices that
-	}
-	x.mu.Lock()
-}
-
-// gather lets the requests that wait in Join go on together.
-func (x *Index) gather() {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	for began := time.Now(); time.Since(x.arrived) < gatherPause && time.Since(began) < gatherLimit; {
-		x.mu.Unlock()
-		time.Sleep(gatherPause)
-		x.mu.Lock()
-	}
-	close(x.gathering)
-	x.gathering, x.gathered = nil, x.newest
 }
 
 // Leave ends what Join has begun.

@@ -161,7 +161,7 @@ func TestMillionPrefixes(t *testing.T) {
 	recorder := x.Recorder(0)
 	for i := range uint64(1_000_000) {
 		q := x.Query(filterOf(fmt.Sprint("user:", i)))
-		q.Join(t.Context(), false)
+		q.Join()
 		q.Leave()
 		at := log.Cursor{Generation: 1, Offset: 20 * i}
 		recorder.Add(&log.Frame{Cursor: at, Single: true, Key: q.Prefixes[0]})
