@@ -71,7 +71,7 @@ func Open(cfg Config) (*Store, error) {
 	e.SetOldValues(cfg.OldValues, cmp.Or(cfg.OldValuesMaxSize, oldvalue.DefaultMaxSize))
 	s := &Store{cfg: cfg, e: e, scripts: script.New(e)}
 	s.closing, s.stop = context.WithCancel(context.Background())
-	s.feed = feed.New(e.DirAfter, cfg.Feed, func(shard int) { _ = e.Flush(shard) })
+	s.feed = feed.New(e.DirAfter, cfg.Feed, e)
 	s.limitMemory()
 	s.calls.New = func() any { return &call{ctx: e.NewCtx()} }
 	s.Commands, s.Blocking = Commands{on: s}, Blocking{store: s}

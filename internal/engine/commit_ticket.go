@@ -162,18 +162,27 @@ func (e *Engine) settleWritten(t *Ticket, flush flusher) (done bool, err error) 
 // Flush writes what has been appended to the log of one shard, so that readers see it as far as the
 // policy allows. It takes no shard lock.
 func (e *Engine) Flush(shard int) error {
-	if err := e.flush(log.OneShard(shard)); err != nil {
-		return err
-	}
+	_, err := e.show(flushNow, shard)
+	return err
+}
 
+// TryFlush is Flush for an event loop. It returns false if it would have to wait for the disk, or
+// if the log has failed.
+func (e *Engine) TryFlush(shard int) (done bool) {
+	done, _ = e.show((*log.Log).TryFlush, shard)
+	return done
+}
+
+func (e *Engine) show(flush flusher, shard int) (done bool, err error) {
 	// Readers see nothing of a transaction before all its shards are written.
+	mask := log.OneShard(shard)
 	if e.txns.last.Load() != e.txns.settled.Load() {
-		if err := e.flush(e.all()); err != nil {
-			return err
-		}
+		mask = e.all()
+	}
+	if done, err = e.flushBy(flush, mask); done {
 		e.txns.settle()
 	}
-	return nil
+	return done, err
 }
 
 // flush writes the logs of the shards in mask. It returns the first error, but ignores a log that

@@ -20,7 +20,7 @@ import (
 type Feed struct {
 	dirNow  func(after *log.Dir) *log.Dir
 	enabled bool
-	flush   func(shard int)
+	flusher Flusher
 
 	sums     lastSums
 	lanes    lanes
@@ -34,12 +34,22 @@ type Feed struct {
 	resyncs   atomic.Uint64
 }
 
-// New returns the feed of the directory that dir returns. Called with a closed directory, dir
-// returns the one that replaces it, if there is one. flush is called before a read, so that
-// appended frames become visible as far as the policy allows. flush must not need a shard lock.
-func New(dir func(after *log.Dir) *log.Dir, enabled bool, flush func(shard int)) *Feed {
-	return &Feed{dirNow: dir, enabled: enabled, flush: flush, lanes: newLanes()}
+// Flusher makes the appended frames of a shard visible, as far as the policy allows. So a poll sees
+// the writes of its own pipeline. Its methods must not need a shard lock.
+type Flusher interface {
+	Flush(shard int) error
+	// TryFlush is Flush for an event loop. It returns false rather than wait for the disk.
+	TryFlush(shard int) (done bool)
 }
+
+// New returns the feed of the directory that dir returns. Called with a closed directory, dir
+// returns the one that replaces it, if there is one.
+func New(dir func(after *log.Dir) *log.Dir, enabled bool, flusher Flusher) *Feed {
+	return &Feed{dirNow: dir, enabled: enabled, flusher: flusher, lanes: newLanes()}
+}
+
+// flush may wait for the disk. If it fails, the writer gets the error.
+func (f *Feed) flush(shard int) { _ = f.flusher.Flush(shard) }
 
 func (f *Feed) dir() *log.Dir { return f.dirNow(nil) }
 

@@ -37,7 +37,7 @@ func newBed(t testing.TB, o log.Options, enabled bool) *bed {
 	}
 	t.Cleanup(func() { _ = dir.Close(false) })
 	b := &bed{t: t, dir: dir, l: dir.Log(0), cause: log.ByClient}
-	b.f = New(func(*log.Dir) *log.Dir { return dir }, enabled, func(int) { _ = b.l.Flush() })
+	b.f = New(func(*log.Dir) *log.Dir { return dir }, enabled, flushFunc(func(int) error { return b.l.Flush() }))
 	b.gen = b.l.Generation()
 	return b
 }
@@ -419,3 +419,9 @@ func TestSumWhereNothingIsLeft(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+// flushFunc is a Flusher for a disk that never makes it wait.
+type flushFunc func(shard int) error
+
+func (f flushFunc) Flush(shard int) error   { return f(shard) }
+func (f flushFunc) TryFlush(shard int) bool { return f(shard) == nil }

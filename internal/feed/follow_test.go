@@ -22,7 +22,7 @@ type shardsBed struct {
 func newShardsBed(t testing.TB, o log.Options) *shardsBed {
 	o.Shards = 3
 	b := &shardsBed{bed: newBed(t, o, true)}
-	b.f.flush = func(shard int) { _ = b.dir.Log(shard).Flush() }
+	b.f.flusher = flushFunc(func(shard int) error { return b.dir.Log(shard).Flush() })
 	return b
 }
 

@@ -110,10 +110,9 @@ func (f *Feed) newest(dir *log.Dir, flush log.ShardSet) *recent {
 		return nil
 	}
 	for i := range flush.Each() {
-		if done, _ := dir.Log(i).TryFlush(); !done { // the writer gets the error
+		if !f.flusher.TryFlush(i) {
 			return nil
 		}
-		f.flush(i)
 	}
 	if v := t.recent.Load(); v.current() {
 		return v

@@ -12,7 +12,7 @@ import (
 // newFeed returns the change feed of the server's engine. The feed ignores errors of a flush,
 // because frames that could not be written stay invisible.
 func (srv *Server) newFeed(enabled bool) *feed.Feed {
-	return feed.New(srv.eng.DirAfter, enabled, func(shard int) { _ = srv.eng.Flush(shard) })
+	return feed.New(srv.eng.DirAfter, enabled, srv.eng)
 }
 
 func registerFeed(r registry) {

@@ -36,7 +36,7 @@ type stream struct {
 func (x *export) serveStream(l *link, shard int) {
 	_ = l.SetDeadline(time.Time{}) // the connection that controls the move notices silence
 	s := &stream{export: x, shard: shard}
-	s.feed = feed.New(x.eng.DirAfter, true, func(shard int) { _ = x.eng.Flush(shard) })
+	s.feed = feed.New(x.eng.DirAfter, true, x.eng)
 	defer s.unpin()
 
 	// Each turn of the loop answers the last request, and then serves the next one. The first reply is
