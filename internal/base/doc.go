@@ -8,7 +8,6 @@
 //	cadence     makes periodic checks share their wake-ups
 //	dataformat  the table of the features that each data format adds
 //	decimal     parses and formats integers and most scores, faster than strconv
-//	directconn  lets the reader of a busy connection wait in the kernel
 //	goroutine   tells goroutines apart, and keeps a value for each
 //	jsonfield   compares and merges JSON objects member by member
 //	keyshape    tells which keys serve the same purpose

@@ -100,9 +100,6 @@ const (
 	HoldNothing
 )
 
-// RoundsService is the service of a Network that sends rounds.
-const RoundsService = "rounds"
-
 // Rounds commits the writes of one term, on its primary. All methods return at once, except Drain.
 type Rounds interface {
 	// Await makes commits wait for exactly these members, besides the primary itself. It returns

@@ -115,7 +115,7 @@ func (x *receiver) greet(ctx context.Context, chunks bool) (err error) {
 	node := x.r.o.Node
 	limited, cancel := context.WithTimeout(ctx, roundsSilence)
 	defer cancel()
-	if x.conn, err = node.Network.Dial(limited, node.Primary.ClusterAddr(), replgroup.RoundsService); err != nil {
+	if x.conn, err = node.Network.Dial(limited, node.Primary.ClusterAddr(), RoundsService); err != nil {
 		return err
 	}
 	context.AfterFunc(ctx, func() { _ = x.conn.Close() })

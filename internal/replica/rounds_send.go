@@ -15,6 +15,9 @@ import (
 	"github.com/kevydb/kevy/log"
 )
 
+// RoundsService is the name of the service on the cluster port that sends rounds.
+const RoundsService = "rounds"
+
 const (
 	// roundsSilence is how long a connection for rounds may stall before either side closes it.
 	roundsSilence = 3 * time.Second
@@ -69,7 +72,7 @@ type roundSender struct {
 	steady atomic.Bool // run wakes within steadyGap, so a commit need not wake it
 }
 
-// ServeRounds serves a connection to replgroup.RoundsService until it fails or the term ends.
+// ServeRounds serves a connection to RoundsService until it fails or the term ends.
 func (p *Primary) ServeRounds(conn net.Conn) {
 	var g greeting
 	_ = conn.SetDeadline(time.Now().Add(roundsSilence)) // a closed connection fails the read too

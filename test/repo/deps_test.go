@@ -98,9 +98,7 @@ var requiredLibraries = map[string][]string{
 // unsafeAllowed lists the packages that may import unsafe. They use it for mapped memory, for raw
 // system calls, and for the values of Lua, which take 16 bytes and need no allocation for a number
 // or a string.
-var unsafeAllowed = []string{
-	"internal/arena", "internal/script/lua", "internal/base/directconn", "internal/base/procargs", "resp",
-}
+var unsafeAllowed = []string{"internal/arena", "internal/script/lua", "internal/base/procargs", "resp"}
 
 // inFolder reports whether pkg is the folder or lies below it. The root has no sub-packages.
 func inFolder(pkg, folder string) bool {

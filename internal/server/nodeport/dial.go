@@ -8,10 +8,9 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"runtime"
 	"syscall"
+	"time"
 
-	"github.com/kevydb/kevy/internal/base/directconn"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/replgroup"
@@ -45,12 +44,8 @@ func dial(ctx context.Context, cfg *config.Config, addr, service string, secure 
 		return nil, err
 	}
 
-	// The reader of rounds then keeps a P, as each loop does. One must be left for all other work.
-	if service == replgroup.RoundsService && runtime.GOMAXPROCS(0) >= cfg.LoopCount()+2 {
-		raw = directconn.Take(raw)
-	}
-
-	stop := context.AfterFunc(ctx, func() { _ = raw.Close() }) // interrupts the handshake
+	// A deadline in the past interrupts the handshake.
+	stop := context.AfterFunc(ctx, func() { _ = raw.SetDeadline(time.Unix(1, 0)) })
 	conn, err := introduce(raw, cfg, addr, service, secure)
 	if !stop() {
 		err = slowError{ctx.Err()}

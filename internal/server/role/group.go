@@ -31,7 +31,7 @@ type Group struct {
 // Group returns the machine's side of a replica group. For readsEnded see replica.Node.
 // REQUIRES: one call, and the engine was opened for a replica group.
 func (m *Machine) Group(network replgroup.Network, readsEnded func() bool) *Group {
-	network.Handle(replgroup.RoundsService, m.replicas.ServeRounds)
+	network.Handle(replica.RoundsService, m.replicas.ServeRounds)
 	return &Group{m: m, network: network, readsEnded: readsEnded, stalls: make([]stall, m.eng.Shards())}
 }
 
