@@ -8,9 +8,8 @@ import (
 // compiled compiles a pattern. Scripts use the same few again and again, so it keeps some. One
 // that is made for a single use, such as "^"..id, takes over the memory of an earlier one.
 func (l *stringLib) compiled(c *Call, source string) *pattern {
-	const longestKept = 256
-	if len(source) > longestKept {
-		return new(pattern).compile(c, source)
+	if len(source) > longestShort {
+		return l.compiledLong(c, source)
 	}
 	kept := &l.patterns[maphash.String(patternSeed, source)%uint64(len(l.patterns))]
 	if *kept != nil && string((*kept).source) == source {
@@ -20,6 +19,25 @@ func (l *stringLib) compiled(c *Call, source string) *pattern {
 		*kept = new(pattern)
 	}
 	return (*kept).compile(c, source)
+}
+
+// These sizes of patterns bound the memory that is kept.
+const (
+	longestShort = 256
+	longestKept  = 64 << 10
+)
+
+// compiledLong keeps only the newest long pattern. Compiling one may fail halfway for lack of
+// memory, so it takes over nothing.
+func (l *stringLib) compiledLong(c *Call, source string) *pattern {
+	p := l.longPattern
+	if p == nil || string(p.source) != source {
+		p = new(pattern).compile(c, source)
+	}
+	if len(source) <= longestKept {
+		l.longPattern = p
+	}
+	return p
 }
 
 var patternSeed = maphash.MakeSeed()

@@ -17,9 +17,10 @@ const (
 
 // stringLib is the library string. It keeps memory from call to call.
 type stringLib struct {
-	matcher  matcher
-	patterns [128]*pattern
-	scratch  []byte
+	matcher     matcher
+	patterns    [128]*pattern
+	longPattern *pattern
+	scratch     []byte
 }
 
 // OpenString puts the library string into env and makes it the methods of strings.

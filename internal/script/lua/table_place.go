@@ -18,8 +18,9 @@ import (
 //  4. A rebuild first places the elements that have lost their room in the array part, in rising
 //     order. The old nodes follow in falling order, and the new key comes last.
 //
-// How the nodes are linked does not show. Here chains may merge, as in coalesced hashing: a spare
-// is always linked in right after the home node, so each search that comes by reaches both.
+// How the nodes are linked does not show. An occupant that moves to the spare takes its links
+// along, so the new key begins a chain of its own. Otherwise ids that fall one by one, each of
+// which displaces the one before, would join all chains.
 
 // insert adds a key that is not in the table, and returns where its value belongs.
 func (t *Table) insert(key Value, hash uint32) *Value {
@@ -46,16 +47,25 @@ func (t *Table) seat(key Value, hash uint32) *Value {
 			return nil
 		}
 		spare := &t.nodes[t.free-1]
-		spare.next, home.next = home.next, int32(t.free)
-		if t.place(home.key, home.hash) == at {
+		if own := t.place(home.key, home.hash); own == at {
+			spare.next, home.next = home.next, int32(t.free)
 			home = spare
 		} else {
-			spare.key, spare.hash = home.key, home.hash
-			spare.val, home.val = home.val, Nil
+			t.linkTo(at, own).next = int32(t.free)
+			*spare, *home = *home, node{val: Nil}
 		}
 	}
 	home.key, home.hash = key, hash
 	return &home.val
+}
+
+// linkTo returns the node that comes before the one at a position, in the chain from start.
+func (t *Table) linkTo(at, start int) *node {
+	n := &t.nodes[start]
+	for int(n.next)-1 != at {
+		n = &t.nodes[n.next-1]
+	}
+	return n
 }
 
 // reseat gives a key its place in either part of a table that was rebuilt with room for it.
