@@ -13,6 +13,11 @@ func (u *User) MayDoJob(row *command.Command, args [][]byte) bool {
 	if row.Job == command.NoJob || (row.Job == command.Erases && command.OnlyPlans(args)) {
 		return true
 	}
+
+	// A node must copy the store, also if rename-command has removed the PSYNC of its rules.
+	if row.Job == command.Copies && u.LacksForNode() == "" && u.selectors[0].commands.evaluate(find("psync"), nil) {
+		return true
+	}
 	return u.HasByName(row) || slices.ContainsFunc(u.selectors, func(s *selector) bool {
 		grants := func(name string) bool { return s.commands.grant(find(name)) }
 		switch {

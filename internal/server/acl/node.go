@@ -1,10 +1,6 @@
 package acl
 
-import (
-	"strings"
-
-	"github.com/kevydb/kevy/internal/command"
-)
+import "strings"
 
 // nodeCommands stand for what a node of a replica group can do to the others: it copies all data,
 // takes over as the primary, and so decides what clients read.
@@ -19,8 +15,7 @@ func (u *User) LacksForNode() string {
 	}
 	root := u.selectors[0]
 	for _, name := range nodeCommands {
-		row := find(name)
-		if !root.commands.evaluate(row, nil) || (root.keys.all && row.Job == command.Copies && !u.MayDoJob(row, nil)) {
+		if !root.commands.evaluate(find(name), nil) {
 			return "+" + name
 		}
 	}

@@ -250,6 +250,14 @@ func TestLifeOfNodes(t *testing.T) {
 	check()
 }
 
+func TestNodeUserWithoutPsync(t *testing.T) {
+	tier.Long(t)
+	g := group.Start(t, group.Options{Flags: []string{
+		"--user", "node on >p ~* &* +@admin", "--masteruser", "node", "--masterauth", "p", "--rename-command", `PSYNC ""`,
+	}})
+	g.WaitInSync().Must("SET", "k", "v")
+}
+
 func TestNodesLogInWithTLSAndAUser(t *testing.T) {
 	tier.Long(t)
 	cert, key := proc.Certificate(t)

@@ -83,6 +83,8 @@ func TestWhoMayCopy(t *testing.T) {
 		{"~app:* +@all", `rename-command PSYNC ""`, false},
 		{"~* +@all -psync -select", "", false},
 		{"~* +@all", `rename-command PSYNC ""`, true},
+		{"~* &* +@admin", `rename-command PSYNC ""`, true},
+		{"~* &* +@admin -psync", "", false},
 		{"~app:* +@all", "", true},
 		{"+psync +replconf +ping", "", true},
 	} {
