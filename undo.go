@@ -87,6 +87,8 @@ type UndoResult struct {
 	Overwritten int64 // with MergeConflicts: on how many parts another change has replaced an undone one
 	Collisions  int64 // how many counters and keys may have given out a number or a name twice
 
+	Sampled bool // Repairable is an estimate, because there were over 1,000 keys to look at
+
 	KeptTransactions int64 // how many commands and transactions stay whole
 	CutTransactions  int64 // of how many only some changes were selected
 
@@ -228,7 +230,7 @@ func undoResult(r *undo.Result) *UndoResult {
 	result := &UndoResult{
 		ID: r.ID, Since: Point{Cursors: r.From}, Until: Point{Cursors: r.To},
 		Keys: r.Keys, Expired: r.Expired, Conflicts: r.Conflicts, Mergeable: r.Mergeable, Resolved: r.Resolved,
-		Overwritten: r.Overwritten, Collisions: r.Collisions, Repairable: r.Repairable,
+		Overwritten: r.Overwritten, Collisions: r.Collisions, Repairable: r.Repairable, Sampled: r.Sampled,
 		KeptTransactions: r.KeptTransactions, CutTransactions: r.CutTransactions,
 		FirstKeys: undoParts(r.FirstKeys), FirstConflicts: undoParts(r.FirstConflicts),
 		FirstOverwritten: undoParts(r.FirstOverwritten), FirstCollisions: undoParts(r.FirstCollisions),

@@ -44,6 +44,8 @@ func (u *undoTool) conflictAdvice(r *undoReply) string {
 		return u.overwrittenAdvice(r)
 	case r.Mergeable > r.Superseded:
 		goal = "merge"
+	case r.Sampled && !next.byField: // the sample has found nothing, but may have missed some keys
+		next.byField, goal = true, "merge, and repair any keys in which others have only saved a bad value again"
 	case r.KeptTransactions > 0 && !next.partial:
 		next.partial, goal = true, "undo the rest of these transactions, and keep the later changes"
 	default:
@@ -59,7 +61,8 @@ func (u *undoTool) byFieldAdvice(r *undoReply) string {
 	}
 	next := u.sameSpan()
 	next.onConflict, next.byField = mergeConflicts, true
-	return u.nextStep("repair "+counted(r.Repairable, "key")+" in which others have only saved a bad value again", next)
+	return u.nextStep("repair "+r.estimated(r.Repairable, "key")+" in which others have only saved a bad value again",
+		next)
 }
 
 // overwrittenAdvice says how to check what others have overwritten. It offers no further undo,

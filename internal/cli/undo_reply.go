@@ -32,6 +32,14 @@ func (r *undoReply) heading(isPlan bool) string {
 	return fmt.Sprintf("since  %s\nuntil  %s\n", r.Since, r.Until)
 }
 
+// estimated is counted for a number that may come from a sample.
+func (r *undoReply) estimated(n int64, noun string) string {
+	if r.Sampled {
+		return "about " + counted(n, noun)
+	}
+	return counted(n, noun)
+}
+
 func parseUndoReply(reply any) (*undoReply, error) {
 	result, err := respmap.Read[undo.Result](reply)
 	return &undoReply{Result: result, oldServer: respmap.Field(reply, "mergeable") == nil}, err
@@ -82,6 +90,7 @@ func (r *undoReply) add(other *undoReply) {
 	r.Resolved += other.Resolved
 	r.Overwritten += other.Overwritten
 	r.Repairable += other.Repairable
+	r.Sampled = r.Sampled || other.Sampled
 	r.Superseded += other.Superseded
 	r.LostInCopy += other.LostInCopy
 	r.Returned += other.Returned

@@ -92,6 +92,9 @@ func (u *undoTool) resultText(result undoAnswer) []byte {
 		}
 		t.printf("To take this back: %s\n", u.commandLine(back...))
 	}
+	if t.Evicted > 0 {
+		t.printf("Redis has evicted %s meanwhile, because it is at its maxmemory.\n", counted(t.Evicted, "key"))
+	}
 	if t.Collisions > 0 {
 		t.printf("Check %s: the application had gone on without the lost data.\n", counted(t.Collisions, "collision"))
 	}

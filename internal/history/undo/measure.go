@@ -61,8 +61,14 @@ func (r *run) growth(p *replay, d *database, now int64) (grow int64, err error) 
 	return grow, err
 }
 
-// permit returns an error if tracked keys are in a database that the caller may not use.
+// permit returns an error if the caller has lost the permission, or if tracked keys are in a
+// database that the caller may not use.
 func (p *replay) permit() error {
+	if p.Permit != nil {
+		if err := p.Permit(); err != nil {
+			return err
+		}
+	}
 	for _, d := range p.databases {
 		if p.req.MayUse != nil && d.tracked > 0 && !p.req.MayUse(d.number) {
 			return fmt.Errorf("NOPERM a SWAPDB has moved the keys to database %d, which this user may not use", d.number)

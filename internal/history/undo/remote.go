@@ -34,6 +34,8 @@ type Remote interface {
 	// one. A group may have no writes.
 	WatchEach(groups [][]RemoteKey) error
 	CommitEach(groups [][]RemoteWrite) []error
+	// Evicted returns how many keys Redis has evicted since the start, or 0 if it does not say.
+	Evicted() int64
 	// Close disconnects.
 	Close()
 }

@@ -52,6 +52,7 @@ type remoteGroup struct {
 // writeRemote takes the matching changes back in the Remote.
 func (w *writer) writeRemote() error {
 	rw := &remoteWriter{writer: w, mostUnits: groupKeys, patience: busyPatience, watchAttempts: leastAttempts}
+	defer func() { w.result.Evicted = w.remote.Evicted() }()
 	if err := writeUnits(rw, segmentsOf(w.transactions), rw.transactionGroup); err != nil {
 		return err
 	}

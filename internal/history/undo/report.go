@@ -121,9 +121,6 @@ func (r *report) addConflicts(k *keyPlan) {
 	r.Resolved += int64(review.Resolved)
 	r.Superseded += int64(review.Superseded)
 	r.LostInCopy += int64(review.LostInCopy)
-	if review.Repairable {
-		r.Repairable++
-	}
 	for _, f := range review.Overwritten {
 		r.Overwritten++
 		r.overwritten.add(k.d.number, k.key, func() Part { return describe(f) })

@@ -75,6 +75,12 @@ type Result struct {
 	// Examples has a few changed parts of each of the first prefixes, if FirstKeys lacks some keys.
 	Examples []Part `resp:"examples" json:"-"`
 
+	// Sampled says that Repairable is an estimate, because there were over 1,000 keys to look at.
+	Sampled bool `resp:"sampled" json:"sampled"`
+	// Evicted counts the keys that the Redis of WriteTo has evicted while the undo ran, for any
+	// reason.
+	Evicted int64 `resp:"evicted" json:"evicted"`
+
 	// These are as in the request.
 	OnConflict Policy `json:"-"`
 	ByField    bool   `json:"-"`

@@ -27,6 +27,9 @@ type Host struct {
 	*past.Past
 	// Spare returns an error if the process can't spare so many bytes beside its keys. It may be nil.
 	Spare func(bytes int64) error
+	// Permit returns an error if the caller has lost the permission since the undo was sent. It is
+	// asked when the log has been read, and before each group. It may be nil.
+	Permit func() error
 	// Connect opens the Redis that the store follows, for an undo by the given author.
 	Connect func(ctx context.Context, to WriteTo, user, client string) (Remote, error)
 	// ClockAheadMS is how far the clock of that Redis is ahead of the store's.
@@ -126,6 +129,9 @@ func (u *Undoer) Undo(ctx context.Context, host Host, req Request, t *engine.Tic
 	r.report = newReport(&r.result, &r.req)
 	if err = r.write(); errors.Is(err, engine.ErrSlotGone) {
 		err = predecessor.ErrMoved
+	}
+	if err != nil && r.result.Evicted > 0 {
+		err = fmt.Errorf("%w. Redis has evicted %d keys meanwhile", err, r.result.Evicted)
 	}
 	if err != nil && r.result.Keys > 0 && !req.DryRun {
 		err = fmt.Errorf("%w (undo %s has stopped after %d keys: send the same command again to finish it)",

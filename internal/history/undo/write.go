@@ -22,6 +22,9 @@ func (r *run) write() error {
 	if err := r.checkRemote(); err != nil {
 		return err
 	}
+	if err := r.examine(); err != nil {
+		return err
+	}
 	keys := r.tracked()
 	if !r.req.DryRun && keys > 0 {
 		// Without the names of their author, the frames could not be found by the ID.

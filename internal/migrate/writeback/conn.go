@@ -23,9 +23,9 @@ type conn struct {
 	trip time.Duration // the shortest round trip
 }
 
-// open connects and logs in. The connection ends with the undo's context.
-func (r *redis) open() (*conn, error) {
-	c, err := r.endpoint.Connect(r.ctx)
+// open connects and logs in, unless limit ends first. The connection ends with the undo's context.
+func (r *redis) open(limit context.Context) (*conn, error) {
+	c, err := r.endpoint.Connect(limit)
 	if err != nil {
 		return nil, fmt.Errorf("connecting to Redis: %w", err)
 	}
@@ -33,14 +33,22 @@ func (r *redis) open() (*conn, error) {
 	return &conn{client: c, close: func() { stop(); c.Close() }}, nil
 }
 
-// works reports whether Redis serves a new connection, and otherwise closes it.
-func (c *conn) works() bool {
-	c.queue("UNWATCH")
-	_, err := c.flush()
+// openAnother returns a further connection, or nil unless Redis serves it within a few round trips.
+// A full proxy accepts connections and lets them wait, with those of the application behind them.
+func (r *redis) openAnother() *conn {
+	limit, cancel := context.WithTimeout(r.ctx, 10*r.conn.trip+200*time.Millisecond)
+	defer cancel()
+	c, err := r.open(limit)
 	if err != nil {
-		c.close()
+		return nil
 	}
-	return err == nil
+	inTime := context.AfterFunc(limit, c.close)
+	c.queue("UNWATCH")
+	if _, err := c.flush(); !inTime() || err != nil {
+		c.close()
+		return nil
+	}
+	return c
 }
 
 func (c *conn) queue(verb string, args ...[]byte) {

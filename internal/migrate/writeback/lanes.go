@@ -14,6 +14,10 @@ const (
 	// no busier than one connection keeps a Redis nearby.
 	laneTime  = time.Millisecond
 	mostLanes = 32
+
+	// Redis counts the buffers and the open transaction of a lane as used memory, and would evict keys
+	// for them. So each lane needs laneBytes below maxmemory.
+	laneBytes = 2 << 20
 )
 
 // Lanes implements undo.Remote.
@@ -21,13 +25,17 @@ func (r *redis) Lanes() int {
 	if r.full || r.oneLane {
 		return 1
 	}
-	return min(max(int(r.conn.trip/laneTime), 1), mostLanes)
+	lanes := min(int64(r.conn.trip/laneTime), mostLanes)
+	if r.maxMemory > 0 {
+		lanes = min(lanes, (r.maxMemory-r.usedMemory)/laneBytes)
+	}
+	return int(max(lanes, 1))
 }
 
-// WatchEach implements undo.Remote. A Redis that refuses or drops a further connection, as at its
-// maxclients, gets the rest of the undo on one.
+// WatchEach implements undo.Remote. If Redis or a proxy does not serve a further connection, as at
+// maxclients, the rest of the undo uses one.
 func (r *redis) WatchEach(groups [][]undo.RemoteKey) error {
-	if r.oneLane || r.openLanes(len(groups)) != nil {
+	if r.Lanes() == 1 || !r.openLanes(len(groups)) {
 		return r.giveUpLanes()
 	}
 	for i, keys := range groups {
@@ -58,24 +66,37 @@ func (r *redis) WatchEach(groups [][]undo.RemoteKey) error {
 	return nil
 }
 
-// openLanes opens connections, all at once, until there are n.
-func (r *redis) openLanes(n int) error {
-	opened, errs := make([]*conn, n), make([]error, n)
+// openLanes opens connections, all at once, until there are n. It also tries a quarter more, and
+// closes them again, so that the lanes don't take the last connections that the application needs.
+func (r *redis) openLanes(n int) bool {
+	r.closeLanes(max(n, r.Lanes())) // the undo has left less memory for them
+	if n <= len(r.lanes) {
+		return true
+	}
+	opened := make([]*conn, n+n/4+1-len(r.lanes))
 	var opening sync.WaitGroup
-	for i := len(r.lanes); i < n; i++ {
-		opening.Go(func() { opened[i], errs[i] = r.open() })
+	for i := range opened {
+		opening.Go(func() { opened[i] = r.openAnother() })
 	}
 	opening.Wait()
+
+	all := !slices.Contains(opened, nil)
 	r.lanes = append(r.lanes, slices.DeleteFunc(opened, func(c *conn) bool { return c == nil })...)
-	return cmp.Or(errs...)
+	r.closeLanes(n)
+	return all
+}
+
+// closeLanes closes the lanes after the first n.
+func (r *redis) closeLanes(n int) {
+	for ; len(r.lanes) > n; r.lanes = r.lanes[:len(r.lanes)-1] {
+		r.lanes[len(r.lanes)-1].close()
+	}
 }
 
 // giveUpLanes closes the further connections for good, and returns undo.ErrAlone.
 func (r *redis) giveUpLanes() error {
-	for _, c := range r.lanes {
-		c.close()
-	}
-	r.lanes, r.oneLane = nil, true
+	r.closeLanes(0)
+	r.oneLane = true
 	return undo.ErrAlone
 }
 

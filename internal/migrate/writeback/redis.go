@@ -56,6 +56,7 @@ type redis struct {
 	is62    bool   // Redis 6.2, the oldest version that takes kevy's effects
 	copies  uint64 // the link's full copies at the start
 	aheadMS int64  // of Redis's clock
+	evicted int64  // Redis's evicted_keys at the start
 	wrote   bool
 	full    bool // Redis has refused a transaction for its maxmemory
 
@@ -91,7 +92,7 @@ func Connect(ctx context.Context, o Options) (undo.Remote, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r.conn, err = r.open(); err != nil {
+	if r.conn, err = r.open(ctx); err != nil {
 		return nil, err
 	}
 	if err = r.identify(); err == nil {
@@ -121,6 +122,7 @@ func (r *redis) identify() error {
 	var major, minor int
 	_, _ = fmt.Sscanf(info["redis_version"], "%d.%d", &major, &minor) // an unknown version counts as too old
 	r.is62 = major == 6 && minor >= 2
+	r.evicted, _ = info.Int("evicted_keys")
 
 	switch addr := r.endpoint.Addr; {
 	case info["run_id"] != r.RunID:
@@ -178,7 +180,7 @@ func (r *redis) Watch(keys []undo.RemoteKey) error {
 	// A proxy, or Redis's timeout, may have dropped the connection during a long plan. await notices
 	// if the new one leads to another server.
 	if time.Since(r.conn.sent) > mostIdle {
-		if fresh, err := r.open(); err == nil && fresh.works() {
+		if fresh := r.openAnother(); fresh != nil {
 			r.conn.close()
 			r.conn = fresh
 		}
@@ -347,6 +349,17 @@ func (r *redis) transactionOf(c *conn, writes []undo.RemoteWrite, staged map[int
 func isOOM(err error) bool {
 	refusal, _ := errors.AsType[client.Error](err)
 	return strings.Contains(string(refusal), "OOM ") // EXECABORT quotes it
+}
+
+// Evicted implements undo.Remote.
+func (r *redis) Evicted() int64 {
+	r.conn.queue("INFO", []byte("stats"))
+	replies, err := r.conn.flush()
+	if err != nil {
+		return 0
+	}
+	now, _ := client.ParseInfo(replies[0]).Int("evicted_keys")
+	return max(now-r.evicted, 0) // CONFIG RESETSTAT sets the count back
 }
 
 // Close implements undo.Remote.

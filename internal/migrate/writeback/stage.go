@@ -151,7 +151,7 @@ var errStagedLost = errors.New("a temporary key with a large value has vanished 
 // connect opens the stage's connection, unless it is open.
 func (s *stage) connect() (err error) {
 	if s.conn == nil {
-		s.conn, err = s.redis.open()
+		s.conn, err = s.redis.open(s.redis.ctx)
 	}
 	return err
 }

@@ -2,11 +2,14 @@ package beside
 
 import (
 	"fmt"
+	"io"
+	"net"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/testkit/far"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
@@ -120,5 +123,84 @@ func TestCounterReplacedAtTheLastMoment(t *testing.T) {
 				t.Error(stdout, stderr)
 			}
 		})
+	}
+}
+
+func TestFarUndoEvictsNothing(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	const keys = 12_000
+	p, _ := startFarPair(t, "redis88")
+	value := strings.Repeat("x", 500)
+	p.repeat(5000, "SET session:# "+value+" EX 9999")
+	p.repeat(keys, "SET key:# good"+value)
+	flags := p.accident(func() { p.repeat(keys, "SET key:# evil"+value) })
+	used, _ := client.ParseInfo(p.Lines("INFO memory")).Int("used_memory")
+	p.Lines("CONFIG SET maxmemory-policy volatile-lru", fmt.Sprint("CONFIG SET maxmemory ", used+3<<20))
+	r := p.undo(flags...)
+	if evicted := client.ParseInfo(p.Lines("INFO stats"))["evicted_keys"]; r.Keys != keys || evicted != "0" {
+		t.Errorf("%d keys are back, and Redis has evicted %s", r.Keys, evicted)
+	}
+}
+
+func TestUndoReportsEvictions(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	p := startRedis(t, "redis88", "--maxmemory-policy", "volatile-lru")
+	p.follow(p.interfere(func() {
+		ask(t, p.redis.Addr, "CONFIG", "SET", "maxmemory", "1")
+		ask(t, p.redis.Addr, "CONFIG", "SET", "maxmemory", "0")
+	}))
+	p.Lines("SET session v EX 999", "SET k good")
+	if r := p.undo(p.accident(func() { p.Lines("SET k bad") })...); r.Evicted != 1 {
+		t.Errorf("%+v", r)
+	}
+}
+
+// fullProxy serves so many connections at a time. Others wait in its queue, as with HAProxy.
+func fullProxy(t *testing.T, server string, places int) (addr string, waiting *atomic.Int64) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	check(t, err)
+	t.Cleanup(func() { l.Close() })
+	taken, waiting := make(chan struct{}, places), new(atomic.Int64)
+	go func() {
+		for from, err := l.Accept(); err == nil; from, err = l.Accept() {
+			go func() {
+				defer from.Close()
+				waiting.Add(1)
+				taken <- struct{}{}
+				waiting.Add(-1)
+				defer func() { <-taken }()
+				if to, err := net.Dial("tcp", server); err == nil {
+					defer to.Close()
+					go io.Copy(from, to)
+					io.Copy(to, from)
+				}
+			}()
+		}
+	}()
+	return l.Addr().String(), waiting
+}
+
+// The application asks 50 times a second, so its requests count how long the proxy is full.
+func TestFarUndoLeavesAFullProxy(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	p := startRedis(t, "redis88")
+	proxy, waiting := fullProxy(t, p.redis.Addr, 10)
+	p.follow("redis://" + far.New(t, proxy, far.Link{RTT: 20 * time.Millisecond}).Addr)
+	p.repeat(5000, "SET key:# #")
+	flags := p.accident(func() { p.Lines("FLUSHALL") })
+
+	queued := 0
+	stop := p.keepWriting(0, func(*wire.Conn, int) error {
+		if time.Sleep(20 * time.Millisecond); waiting.Load() > 0 {
+			queued++
+		}
+		return nil
+	})
+	r := p.undo(flags...)
+	if stop(); r.Keys != 5000 || queued > 250 {
+		t.Errorf("%d keys are back, and %d requests would have queued", r.Keys, queued)
 	}
 }

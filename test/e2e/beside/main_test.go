@@ -142,7 +142,7 @@ func (p *pair) accident(f func()) []string {
 // result is what kevy undo --json prints.
 type result struct {
 	ID             string
-	Keys           int64
+	Keys, Evicted  int64
 	Conflicts      int
 	FirstConflicts []struct{ Key, Cause string } `json:"first_conflicts"`
 }

@@ -187,28 +187,21 @@ func (v *verdict) repairedParts() (parts []Part) {
 	return parts
 }
 
-// probeByField finds out whether an undo by field would repair more of the key than a merge. It
-// does not look at the other keys of transactions. REQUIRES: the changes are not yet composed.
-func (k *Plan) probeByField() error {
-	if !mayCarryDamage(k.Changes) {
-		return nil
+// Repairable reports whether an undo by field would repair more of the key than a merge. It does
+// not look at the other keys of transactions. It takes the place of all other calls on a new plan.
+func (k *Plan) Repairable(now int64) (bool, error) {
+	k.ByField = true
+	if err := k.Update(now); err != nil {
+		return false, err
 	}
-	inPlace := k.Keys.InPlace
-	k.Keys.InPlace = false // the plan's own trial still needs the former key
-	defer func() { k.Keys.InPlace = inPlace }()
-
-	probe := Plan{Key: k.Key, Keys: k.Keys, Memory: k.Memory, Changes: k.Memory.Changes.Clone(k.Changes), ByField: true}
-	if err := probe.Update(k.now); err != nil {
-		return err
-	}
-	probe.Decide(Merge)
-	k.repairable = probe.final != nil && len(probe.final.repairedParts()) > 0
-	return probe.Release()
+	k.Decide(Merge)
+	repairs := k.final != nil && len(k.final.repairedParts()) > 0
+	return repairs, k.Release()
 }
 
-// mayCarryDamage reports whether somebody else may have saved again what a matching change wrote.
-// It spares most keys the probe: counters, lists, and plain strings that have got new values.
-func mayCarryDamage(changes []Change) bool {
+// MayCarryDamage reports whether somebody else may have saved again what a matching change wrote.
+// Other keys are not Repairable: counters, lists, and plain strings that have got new values.
+func MayCarryDamage(changes []Change) bool {
 	damaged := false
 	for i := range changes {
 		c := &changes[i]

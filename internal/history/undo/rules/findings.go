@@ -27,7 +27,6 @@ type Review struct {
 	Resolved    int       // how many more conflicts Keep would have left, without the overwritten ones
 	Superseded  int       // how many of the mergeable conflicts a merge would report as overwritten
 	LostInCopy  int       // how many of the overwritten parts a full copy has replaced: see leavesToCopy
-	Repairable  bool      // an undo by field would repair more than a merge
 }
 
 // Expired reports whether the final verdict deletes the key because its former TTL has passed.
@@ -61,7 +60,6 @@ func (k *Plan) Edits(yield func(Finding) bool) {
 
 // Review returns the conflicts and warnings of a key that has been decided under a policy.
 func (k *Plan) Review(policy Policy) (r Review) {
-	r.Repairable = k.repairable && policy != Overwrite
 	if k.first == nil {
 		return r
 	}

@@ -21,8 +21,7 @@ type Plan struct {
 	Bundle  uint64   // for the record: see record.bundle
 	ByField bool     // a save changes only the fields and JSON members that differ; for the policy Merge
 
-	loaded     *state.Keyspace // with ByField: has the logged key after the seen changes
-	repairable bool            // without ByField: see Review.Repairable
+	loaded *state.Keyspace // with ByField: has the logged key after the seen changes
 
 	seen  int    // how many of the changes Update has seen
 	now   int64  // when Update last saw a new one
@@ -53,12 +52,9 @@ func (k *Plan) Update(now int64) (err error) {
 	k.seen, k.now = len(k.Changes), now
 	clear(k.verdicts[:])
 	if k.ByField {
-		err = k.noteLoaded(k.Changes[seen:])
-	} else if seen == 0 {
-		err = k.probeByField()
-	}
-	if err != nil {
-		return err
+		if err := k.noteLoaded(k.Changes[seen:]); err != nil {
+			return err
+		}
 	}
 
 	// Only one undo runs at a time, so later changes bring no records but those of its own batches.

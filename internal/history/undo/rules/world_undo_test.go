@@ -71,9 +71,23 @@ func (u *testUndo) update(key string) *Plan {
 	if u.condense != nil && u.read[key] == 0 {
 		k.Changes = u.condense(k)
 	}
+	if u.read[key] == 0 && !u.byField && u.policy != Overwrite && MayCarryDamage(k.Changes) {
+		u.probe(k)
+	}
 	u.plans[key], u.read[key] = k, len(u.changes[key])
 	u.must(k.Update(u.now))
 	return k
+}
+
+// probe counts the key of a new plan if it is repairable. It leaves the plan as it is.
+func (u *testUndo) probe(k *Plan) {
+	defer func(was bool) { u.keys.InPlace = was }(u.keys.InPlace)
+	u.keys.InPlace = false
+	probe := Plan{Key: k.Key, Keys: k.Keys, Memory: k.Memory, Changes: slices.Clone(k.Changes)}
+	repairable, err := probe.Repairable(u.now)
+	if u.must(err); repairable {
+		u.repairable++
+	}
 }
 
 // takeBackTransactions writes the batches, and returns how many transactions stay.
@@ -108,9 +122,6 @@ func (u *testUndo) write(k *Plan, transaction int) {
 	}
 	if k.Waiting() == 0 {
 		r := k.Review(u.policy)
-		if r.Repairable {
-			u.repairable++
-		}
 		u.describe("conflict", k, r.Conflicts)
 		u.describe("overwritten", k, r.Overwritten)
 		u.describe("collision", k, r.Collisions)

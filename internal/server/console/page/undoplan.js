@@ -113,6 +113,7 @@ function sample(result) {
 // plan returns the whole preview of an undo. mode is BYFIELD or the value of ONCONFLICT, and choose selects another one.
 export function plan(result, mode, choose) {
   const [keys, repairable] = [result.get('keys'), result.get('repairable')];
+  const about = result.get('sampled') ? 'about ' : '';
   const merges = mode === 'MERGE' || mode === 'BYFIELD';
   return [
     ...result.get('selected').slice(0, mostPrefixes).map(fields).map(selectedLine),
@@ -120,7 +121,7 @@ export function plan(result, mode, choose) {
     prefixes(result),
     keys > 0 && partsTable(sample(result), keys, 'now → after the undo', 'found', merges ? 'merged' : 'former'),
     ...remarks(result, mode),
-    repairable > 0 && el('p', { className: 'note' }, `In ${count(repairable, 'key')}, others have only saved a bad value again. `,
+    repairable > 0 && el('p', { className: 'note' }, `In ${about}${count(repairable, 'key')}, others have only saved a bad value again. `,
       button('Preview the repair by field', () => choose('BYFIELD'))),
     mode === 'BYFIELD' && keys > 0 && small('kevy can’t know whether a client has saved a bad value on purpose, ',
       'or has computed another field from it. The first is repaired too, and the second stays.'),

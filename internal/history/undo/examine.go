@@ -1,0 +1,80 @@
+package undo
+
+import (
+	"context"
+	"hash/fnv"
+
+	"github.com/kevydb/kevy/internal/history/undo/rules"
+)
+
+// examine finds out what the result says beyond the undo itself: whether an undo by field would
+// repair more. That takes a second undo of each key, so a large undo looks at a sample.
+func (r *run) examine() error {
+	if r.req.ByField || r.req.OnConflict == Overwrite {
+		return nil
+	}
+	var candidates sampler
+	now := r.now()
+	err := r.eachTimeline(func(k *keyPlan) error {
+		if !rules.MayCarryDamage(k.Changes) {
+			return nil
+		}
+		weight := candidates.take(k.key)
+		if weight == 0 {
+			return nil
+		}
+		repairable, err := k.Repairable(now)
+		if repairable {
+			r.result.Repairable += weight
+		}
+		return err
+	})
+	r.result.Repairable, r.result.Sampled = min(r.result.Repairable, candidates.seen), candidates.skips()
+	return err
+}
+
+// eachTimeline calls f with a plan for each key that has a timeline. The plan has its changes, and
+// has not run them. It is valid during the call.
+func (r *run) eachTimeline(f func(*keyPlan) error) error {
+	for _, p := range r.replays {
+		for _, d := range p.inOrder() {
+			for plans := range p.plansOf(d, groupKeys, func([]byte) bool { return true }) {
+				for _, k := range plans {
+					k.Changes, _ = d.timelines.read(k.Changes, k.key, 0, k.Memory)
+					if err := f(k); err != nil {
+						return err
+					}
+				}
+				if err := context.Cause(r.ctx); err != nil {
+					return err
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// exactKeys is the number of keys up to which a sampler takes each one.
+const exactKeys = 1000
+
+// sampler chooses among keys that come in their order, and whose number is unknown. The first ones
+// may all have one prefix, so it goes on to the end, and takes ever fewer: some 1,700 more of a
+// million. The choice depends on the key, so a plan and its undo agree.
+type sampler struct{ seen int64 }
+
+// take returns for how many keys this one stands, or 0 if it is left out.
+func (s *sampler) take(key []byte) (weight int64) {
+	if s.seen++; s.seen <= exactKeys {
+		return 1
+	}
+	weight = s.seen / (exactKeys / 4)
+	hash := fnv.New64a()
+	hash.Write(key)
+	if hash.Sum64()*0x9e3779b97f4a7c15>>32%uint64(weight) != 0 { // FNV hardly mixes the last bytes
+		return 0
+	}
+	return weight
+}
+
+// skips reports whether the sampler has left keys out.
+func (s *sampler) skips() bool { return s.seen > exactKeys }
