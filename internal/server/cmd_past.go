@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
+	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/history/past"
@@ -15,11 +15,11 @@ import (
 
 func registerPast(r registry) {
 	r["past.at"] = pastAtCommand
-	r["past.log"] = func(s *session, args [][]byte) { s.askPast(s.pastClient().Log(args)) }
-	r["past.diff"] = func(s *session, args [][]byte) { s.askPast(s.pastClient().Diff(args)) }
-	r["past.activity"] = func(s *session, args [][]byte) { s.askPast(s.srv.lister.Parse(s.pastClient(), args)) }
+	r["past.log"] = question((*past.Client).Log)
+	r["past.diff"] = question((*past.Client).Diff)
+	r["past.activity"] = func(s *session, args [][]byte) { s.askPast(args, s.srv.lister.Parse) }
 	r["past.info"] = pastInfoCommand
-	r["past.point"] = func(s *session, args [][]byte) { s.askPast(s.pastClient().Point(args)) }
+	r["past.point"] = question((*past.Client).Point)
 	r["past.help"] = func(s *session, _ [][]byte) { past.ReplyHelp(s.w) }
 	r["past.undo"] = pastUndoCommand
 	r["past.forget"] = pastForgetCommand
@@ -50,12 +50,11 @@ func (s *session) pastClient() *past.Client {
 
 // pastAtCommand is PAST.AT point command [arg ...].
 func pastAtCommand(s *session, args [][]byte) {
-	client := s.pastClient()
-	cmd, err := client.CommandOfAt(args)
+	cmd, err := s.pastClient().CommandOfAt(args)
 	if err != nil {
 		s.w.Error(errorReply(err))
 	} else if s.permitted(cmd, args[2:]) {
-		s.askPast(client.At(args, cmd))
+		s.askPast(args, func(c *past.Client, args [][]byte) (past.Question, error) { return c.At(args, cmd) })
 	}
 }
 
@@ -77,21 +76,45 @@ func pastProgressCommand(s *session, args [][]byte) {
 
 // pastInfoCommand is PAST.INFO.
 func pastInfoCommand(s *session, args [][]byte) {
-	s.askPast(s.pastClient().Info(args, past.Starts{Newest: s.srv.stats.Start, Earlier: s.srv.opt.EarlierStarts}))
+	starts := past.Starts{Newest: s.srv.stats.Start, Earlier: s.srv.opt.EarlierStarts}
+	s.askPast(args, func(c *past.Client, args [][]byte) (past.Question, error) { return c.Info(args, starts) })
+}
+
+// questionParser reads the arguments of a question about the past.
+type questionParser func(*past.Client, [][]byte) (past.Question, error)
+
+// question returns the handler of a question.
+func question(parse questionParser) handlerFunc {
+	return func(s *session, args [][]byte) { s.askPast(args, parse) }
 }
 
 // askPast runs a question about the past on a goroutine, or replies the error in its arguments. The
 // question ends early when the client disconnects, and on CLIENT UNBLOCK.
-func (s *session) askPast(ask past.Question, wrongArgs error) {
-	if wrongArgs != nil {
-		s.w.Error(errorReply(wrongArgs))
+func (s *session) askPast(args [][]byte, parse questionParser) {
+	rights := s.rightsFor(args)
+	ask, err := parse(s.pastClient(), args)
+	if err != nil {
+		s.w.Error(errorReply(err))
 		return
 	}
+
 	s.startJob(jobWaits, func(j *job) {
 		err := s.srv.questions.Run(j.ctx, func(ctx context.Context) error {
-			j.w.Buf = j.w.Buf[:0]
+			// A question shows only what its user may see, so it is read again for other permissions.
+			changed, err := rights.recheck(j)
+			if changed && err == nil {
+				ask, err = parse(s.pastClient(), rights.args)
+			}
+			if j.w.Buf = j.w.Buf[:0]; err != nil {
+				return err
+			}
 			return ask(ctx, &j.w)
 		})
+
+		// The question may have waited for a time, or for the archive.
+		if err == nil && rights.cmd.Job != command.Erases {
+			_, err = rights.recheck(j)
+		}
 		j.failPast(cmp.Or(err, j.ctx.Err()))
 	})
 }
@@ -106,21 +129,4 @@ func (j *job) failPast(err error) {
 	}
 	j.w.Buf = j.w.Buf[:0]
 	j.w.Error(errorReply(err))
-}
-
-// mayUseDB reports whether the session may use a database, or history.AllDatabases. If not, it
-// replies the error, with advice for a user who may use only some databases.
-func (s *session) mayUseDB(db int, advice string) bool {
-	usable := s.usableDBs()
-	for n := 0; usable != nil && n < s.srv.eng.Databases(); n++ {
-		if (n == db || db == history.AllDatabases) && !usable(n) {
-			text := fmt.Sprintf("NOPERM User %s has no permissions to access database %d", s.user, n)
-			if n != db {
-				text += ": " + advice
-			}
-			s.refuse(s.cmd, text)
-			return false
-		}
-	}
-	return true
 }

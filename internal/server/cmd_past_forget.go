@@ -36,7 +36,7 @@ func pastForgetCommand(s *session, args [][]byte) {
 		return
 	}
 
-	s.askPast(func(ctx context.Context, w *resp.Writer) error {
+	forget := func(ctx context.Context, w *resp.Writer) error {
 		loss, err := srv.archiveLoss(ctx, client.Past, before)
 		if err != nil {
 			return err
@@ -60,7 +60,8 @@ func pastForgetCommand(s *session, args [][]byte) {
 		}
 		past.ReplyForgotten(w, horizon, loss, pending, srv.unerasedFiles())
 		return nil
-	}, wrongArgs)
+	}
+	s.askPast(args, func(*past.Client, [][]byte) (past.Question, error) { return forget, wrongArgs })
 }
 
 // mayEraseAllDatabases reports whether the session may remove the history of all databases. If not,

@@ -12,7 +12,7 @@ import (
 
 // pastRestoreCommand is PAST.RESTORE.
 func pastRestoreCommand(s *session, args [][]byte) {
-	client := s.pastClient()
+	rights, client := s.rightsFor(args), s.pastClient()
 	req, err := client.Restore(args)
 	if err != nil {
 		s.w.Error(errorReply(err))
@@ -21,10 +21,14 @@ func pastRestoreCommand(s *session, args [][]byte) {
 	if !s.mayUseDB(req.DB, "leave out ALLDBS") {
 		return
 	}
+	rights.db = req.DB
 	s.startJob(jobSeeks, func(j *job) {
+		rights.guard(client.Past, j)
 		var done past.Restored
 		err := s.srv.questions.Run(j.ctx, func(ctx context.Context) (err error) {
-			done, err = client.Past.Restore(ctx, req.Point, req.Selection, req.RestoreOptions, &j.ticket)
+			if _, err = rights.recheck(j); err == nil {
+				done, err = client.Past.Restore(ctx, req.Point, req.Selection, req.RestoreOptions, &j.ticket)
+			}
 			return err
 		})
 		req.Reply(&j.w, done)

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -141,4 +142,28 @@ func TestPastRestoreAdmittedAgain(t *testing.T) {
 		}
 		p.admin.want("EXISTS k", ":0")
 	})
+}
+
+// TestPastAfterLostRights takes the rights away while a command waits for its turn or reads the
+// log.
+func TestPastAfterLostRights(t *testing.T) {
+	for _, command := range []string{
+		"PAST.AT THEN GET k", "PAST.DIFF THEN latest", "PAST.RESTORE THEN KEY k", "PAST.RESTORE THEN PREFIX k INPARTS",
+		"PAST.UNDO SINCE THEN", "PAST.UNDO SINCE THEN DRYRUN",
+	} {
+		t.Run(command, func(t *testing.T) {
+			p := startSlowPast(t)
+			first, _, resume := p.begin(command)
+			clients := append(p.sendEach(slices.Repeat([]string{strings.ReplaceAll(command, "THEN", p.then)}, 8)...), first)
+			clients[0].silent()
+			p.admin.want("ACL SETUSER default resetkeys ~other", "+OK")
+			resume()
+			for _, c := range clients {
+				if got := c.read(); !fits(got, "-NOPERM*") {
+					t.Errorf("got %s", got)
+				}
+			}
+			p.admin.want("DBSIZE", ":0")
+		})
+	}
 }

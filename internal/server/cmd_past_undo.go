@@ -8,7 +8,7 @@ import (
 
 // pastUndoCommand is PAST.UNDO.
 func pastUndoCommand(s *session, args [][]byte) {
-	client := s.pastClient()
+	rights, client := s.rightsFor(args), s.pastClient()
 	req, err := undo.ParseRequest(client, args)
 	if err != nil {
 		s.w.Error(errorReply(err))
@@ -18,6 +18,7 @@ func pastUndoCommand(s *session, args [][]byte) {
 		return
 	}
 	req.ByUser, req.ByClient = s.user, s.info().Name
+	rights.db = req.Reach()
 
 	srv := s.srv
 	host := undo.Host{Past: client.Past, Spare: srv.spare, Connect: srv.role.ConnectForUndo}
@@ -29,6 +30,7 @@ func pastUndoCommand(s *session, args [][]byte) {
 		kind = jobWaits
 	}
 	s.startJob(kind, func(j *job) {
+		host.Permit = func() error { _, err := rights.recheck(j); return err }
 		result, err := srv.undoer.Undo(j.ctx, host, req, &j.ticket)
 		if err != nil {
 			j.w.Error(errorReply(err))
