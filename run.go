@@ -84,6 +84,9 @@ func (s *Store) admit(c *call, in scope) (*command.Command, error) {
 	}
 	c.ticket.Author = in.author
 	c.prepare(cmd)
+	if cmd.Flags&command.Write != 0 {
+		s.e.AwaitDisk(cmd, c.args)
+	}
 	return cmd, s.makeRoom(cmd, &c.ticket)
 }
 

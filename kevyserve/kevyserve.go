@@ -155,6 +155,7 @@ func (s *Server) Close() error {
 	if s.srv != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), s.srv.ShutdownTimeout())
 		defer cancel()
+		s.srv.AwaitReplicas(nil)
 		if s.err = s.srv.Shutdown(ctx); errors.Is(s.err, context.DeadlineExceeded) {
 			// The connections are closed by force now, but their commands may still use the engine.
 			s.err = s.srv.Shutdown(context.Background())

@@ -81,15 +81,24 @@ func (l *Log) TryFlush() (done bool, err error) {
 	return true, l.flush()
 }
 
+// Ready reports whether Reserve(n) has its answer without asking the disk for space: the space is
+// reserved already, or the log refuses writes.
+func (l *Log) Ready(n int) bool { return l.hasRoom(n) || l.refuses() }
+
+func (l *Log) refuses() bool {
+	return l.limit.Load() == closedLimit || l.refusing.Load() != nil || l.Err() != nil
+}
+
 // TryReserve is Reserve for a caller that knows the disk to have room. Rather than wait for a slow
-// disk, it admits the frames without reserved space. If the disk is full after all, Flush says so.
+// disk, it admits the frames without reserved space. If the disk is full after all, Flush says so,
+// and the frames are written later.
 //
 // REQUIRES: the shard's lock.
 func (l *Log) TryReserve(n int) error {
 	if n < largeAppend && l.hasRoom(n) {
 		return nil
 	}
-	if l.limit.Load() == closedLimit || l.refusing.Load() != nil || l.Err() != nil {
+	if l.refuses() {
 		return l.Reserve(n)
 	}
 	if l.unwritten() >= writeEarly {
@@ -154,10 +163,26 @@ func (l *Log) probe() {
 		return
 	}
 	l.dir.pace.probed = bytes
+	l.syncMark()
+}
 
+// syncMark makes the disk do an fsync on which nothing depends.
+func (l *Log) syncMark() {
 	l.smu.Lock()
 	defer l.smu.Unlock()
 	if l.Err() == nil && l.durableEarlier.Load() == nil && l.writeMark(mark{l.DurableTail(), l.w.seg.number}) == nil {
 		_ = l.markFile.Sync() // recovery can do without the mark
+	}
+}
+
+// touch returns when the log's calls to the disk have ended, and the file system has taken one
+// more. It reserves a byte that the segment has already.
+func (l *Log) touch() {
+	l.smu.Lock()
+	defer l.smu.Unlock()
+	l.wmu.Lock()
+	defer l.wmu.Unlock()
+	if l.flush() == nil {
+		_ = l.w.file.Preallocate(0, 1) // only the wait matters
 	}
 }

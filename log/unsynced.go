@@ -60,8 +60,16 @@ func (d *Dir) mayDeferSync() bool {
 }
 
 // PrepareFlush does the syncs that BeginAfterFlush would need now, and takes no lock that appends
-// need. So the caller holds the shards' locks for a shorter time.
+// need. So the caller holds the shards' locks for a shorter time. If the disk stalls, it is this
+// call that waits, also on a quiet server where nothing else has met the stall.
 func (d *Dir) PrepareFlush() {
+	d.mu.Lock() // held while a manifest is published
+	err := d.writable()
+	d.mu.Unlock()
+	if err != nil {
+		return
+	}
+
 	// BeginAfterFlush meets the same errors.
 	if !d.mayDeferSync() {
 		_ = d.publishGenerations()
@@ -70,9 +78,10 @@ func (d *Dir) PrepareFlush() {
 		for _, l := range d.logs {
 			_ = l.Sync()
 		}
+		d.logs[0].syncMark()
 	}
-	if d.Slow() {
-		_ = d.withoutWriters(func() error { return nil }) // waits for the fsyncs that are under way
+	for _, l := range d.logs {
+		l.touch()
 	}
 }
 

@@ -27,7 +27,7 @@ const Overhead = frameHeader + txnExtension
 // or the sticky error. After ErrDiskFull the caller may try again later; the log also keeps trying
 // by itself. A group for which there is room may still be aborted.
 //
-// REQUIRES: the shard's lock.
+// Without the shard's lock, another writer may take the room first.
 func (l *Log) Reserve(n int) error {
 	if n < largeAppend && l.hasRoom(n) {
 		return nil

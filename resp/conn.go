@@ -171,6 +171,15 @@ func (c *Conn) Unsent() int { return c.out.size }
 // IsClosed reports whether the connection is closed or about to close.
 func (c *Conn) IsClosed() bool { return c.state&(closing|closed) != 0 || c.kill.Load() }
 
+// HungUp reports whether the client has stopped sending, and whether it has left input that has not
+// run. Such a client may still read its replies, but usually it is gone.
+func (c *Conn) HungUp() (hungUp, leftInput bool) {
+	if c.state&(ended|hungup) == 0 {
+		return false, false
+	}
+	return true, c.rd.Buffered() > 0 || c.t.tr.unreadInput(c)
+}
+
 // Claims on a parked connection.
 const (
 	unclaimed = iota

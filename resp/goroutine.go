@@ -337,6 +337,9 @@ func (r *routine) flush(c *Conn) {
 // requeue implements transport.
 func (r *routine) requeue(c *Conn) { c.state |= queued }
 
+// unreadInput implements transport. The reader has read everything before it sees the end.
+func (r *routine) unreadInput(*Conn) bool { return false }
+
 // drop implements transport.
 func (r *routine) drop(c *Conn) {
 	go hangUp(r.nc, isProtocolError(c.reason) && c.state&ended == 0)

@@ -320,6 +320,12 @@ func (l *loop) requeue(c *Conn) {
 	}
 }
 
+// unreadInput implements transport.
+func (l *loop) unreadInput(c *Conn) bool {
+	n, err := unix.IoctlGetInt(c.fd, unix.SIOCINQ)
+	return err == nil && n > 0
+}
+
 // add starts a connection on this loop. input has been read from its socket already.
 func (l *loop) add(c *Conn, input []byte) {
 	if l.draining {

@@ -35,6 +35,8 @@ type transport interface {
 	// requeue sets c's state to queued, so that c gets another turn. c has input left, or its
 	// socket may have more.
 	requeue(c *Conn)
+	// unreadInput reports whether the socket of a stopped connection has bytes left.
+	unreadInput(c *Conn) bool
 	// drop closes the socket. Afterwards c is not used any more.
 	drop(c *Conn)
 	// release passes the open socket and the input to c.detach. Afterwards c is not used any more.

@@ -286,12 +286,19 @@ const flushTime = 2 * time.Second
 // flushAsPrimary brings the archive up to date, if the server is the primary of a replica group.
 // The other nodes may be stopping too. Without its lease, finish can only append committed frames.
 func (a *archiving) flushAsPrimary() {
+	if a.leads() {
+		ctx, cancel := context.WithTimeout(context.Background(), flushTime)
+		defer cancel()
+		a.flush(ctx)
+	}
+}
+
+// flush returns when the archive has all frames up to now, or when ctx ends.
+func (a *archiving) flush(ctx context.Context) {
 	a.mu.Lock()
 	now := a.now
 	a.mu.Unlock()
-	if now != nil && now.Archiver != nil && a.leads() {
-		ctx, cancel := context.WithTimeout(context.Background(), flushTime)
-		defer cancel()
+	if now != nil && now.Archiver != nil {
 		now.Flush(ctx)
 	}
 }

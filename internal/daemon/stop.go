@@ -163,6 +163,7 @@ func closeServer(srv *server.Server, eng *engine.Engine, shipping *archiving, g 
 	// connections are closed, and the rest after the last upload.
 	half, cancelHalf := context.WithTimeout(ctx, limit/2)
 	defer cancelHalf()
+	srv.AwaitReplicas(shipping.flush)
 	err := srv.Shutdown(half)
 	shipping.finish(ctx)
 	if err != nil {

@@ -121,7 +121,7 @@ func (e *Engine) room(mask log.ShardSet, size int) error {
 }
 
 // reserve asks one log for room. The caller holds locks that readers need, so it waits for a slow
-// disk only if that is nearly full.
+// disk only if that is nearly full. Most writes have waited before they took the locks: see Demand.
 func (e *Engine) reserve(l *log.Log, size int) error {
 	if e.disk.Scarce() {
 		return l.Reserve(size)

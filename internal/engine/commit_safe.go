@@ -50,8 +50,10 @@ func (e *Engine) SetPolicy(p log.Policy) {
 	e.hurryAll()
 }
 
-// RepliesWait reports whether Settle may have to wait for the disk.
-func (e *Engine) RepliesWait() bool { return e.safe.waits() }
+// RepliesWait reports whether a write may stay unsafe beyond the end of its turn: under always, in
+// a replica group, and while the disk is slow. Whatever tells of a write must then wait as its
+// reply does.
+func (e *Engine) RepliesWait() bool { return e.safe.waits() || e.rounds.on || e.DiskIsSlow() }
 
 // ShowSafe shows readers of the log the transactions that have become safe. Usually the reply that
 // waits for a transaction does that, but its client may be gone. It does not wait.

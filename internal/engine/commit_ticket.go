@@ -103,7 +103,7 @@ func (e *Engine) Settle(t *Ticket) (done bool, err error) { return e.settle(t, f
 // TrySettle is Settle for an event loop. While the disk is slow, it returns false under every
 // policy. OnSafe then writes the frames.
 func (e *Engine) TrySettle(t *Ticket) (done bool, err error) {
-	if e.late.busy.Load() {
+	if e.DiskIsSlow() {
 		return e.settle(t, flushLater)
 	}
 	return e.settle(t, (*log.Log).TryFlush)

@@ -55,11 +55,12 @@
 // A frame is safe when it has reached the log's file (everysec and no), or when it is durable
 // (always). commit_safe.go has this definition. A reply leaves when every frame that it depends on
 // is safe. That includes replies to reads: a read of a key with an unsafe change depends on all
-// frames of its shard (commit_unsafe.go). Under everysec and no, keyspace notifications do not wait
-// for the end of the turn.
+// frames of its shard (commit_unsafe.go). Engine.RepliesWait says whether a write can stay unsafe
+// beyond its turn. If not, keyspace notifications and messages do not wait for the end of the turn.
 //
 // While the disk is slow, an event loop does not write. It holds the replies as under always, and a
-// goroutine writes their frames (commit_writer.go).
+// goroutine writes their frames (commit_writer.go). A write then waits for its disk space before it
+// takes a lock (commit_demand.go).
 //
 // A group over several shards takes a transaction id while all of its shards are locked. A shard's
 // visible watermark stays before its first unsettled group, and a reply waits for every group that

@@ -268,10 +268,10 @@ func (n *notes) abandon() {
 	}
 }
 
-// tell calls Committed: at once or, under always, with a slow disk and in a replica group, when the
-// frames of the shards in mask are safe.
+// tell calls Committed: at once or, if replies wait, when the frames of the shards in mask are
+// safe.
 func (e *Engine) tell(c *Changes, mask log.ShardSet) {
-	if !e.safe.waits() && !e.rounds.on && !e.late.busy.Load() {
+	if !e.RepliesWait() {
 		e.listener().Committed(c)
 		return
 	}

@@ -2,8 +2,11 @@ package replica
 
 import (
 	"container/list"
+	"context"
+	"math"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -149,6 +152,42 @@ func (p *Primary) Dismiss() {
 	for _, queue := range p.waits {
 		for queue.Len() > 0 {
 			queue.Front().Value.(*Wait).endLocked(0, false)
+		}
+	}
+}
+
+// follows reports whether the link is that of a replica outside the replica group, which has its
+// full copy. REQUIRES: Primary.mu.
+func (l *Link) follows() bool { return !l.knows.Rounds && (l.acks != nil || l.online) }
+
+// HasFollowers reports whether AwaitFollowers has anybody to wait for.
+func (p *Primary) HasFollowers() bool {
+	return len(p.followers(func(*Link) bool { return true })) > 0
+}
+
+// followers returns the addresses of the links that follow and pass a test.
+func (p *Primary) followers(test func(*Link) bool) (addrs []string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, l := range p.links {
+		if l.follows() && test(l) {
+			addrs = append(addrs, l.addr)
+		}
+	}
+	return addrs
+}
+
+// AwaitFollowers waits until the connected replicas have everything that is in the log now, or ctx
+// ends. It returns the addresses of those that lack something. It ignores replicas in a full copy,
+// and the nodes of a replica group, whose members have each write before its reply leaves.
+func (p *Primary) AwaitFollowers(ctx context.Context) (behind []string) {
+	// A wait that nobody can fulfill makes the replicas acknowledge at once.
+	urge := p.BeginWait(Goal{Replicas: math.MaxInt}, 0, p.Dismissed(), func(int, bool) {})
+	defer urge.End()
+	for {
+		behind = p.followers(func(l *Link) bool { return !p.covers(l.acks, urge.to, false) })
+		if len(behind) == 0 || retry.Sleep(ctx, time.Millisecond) != nil {
+			return behind
 		}
 	}
 }

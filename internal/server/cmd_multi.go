@@ -259,7 +259,7 @@ func (s *session) execQueue(c *command.Ctx, t *engine.Ticket) {
 	if ran && s.w.Buf[start] == '-' { // the log has refused the transaction
 		s.outbox.staged = nil
 	}
-	s.releaseMessages()
+	s.releaseMessages(t)
 	m.running = false
 	c.Hits, c.Misses = 0, 0 // not counted: reads and writes are mixed
 	if ran {

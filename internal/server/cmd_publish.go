@@ -2,6 +2,7 @@ package server
 
 import (
 	"bytes"
+	"sync/atomic"
 
 	"github.com/kevydb/kevy/internal/base/lockorder"
 	"github.com/kevydb/kevy/internal/cluster/messages"
@@ -10,17 +11,18 @@ import (
 )
 
 // outgoing orders what this server publishes. The messages of a transaction or script leave
-// together, at its end. In a replica group, messages that follow a write or a read also wait for
-// its commit, because subscribers would act on that state.
+// together, at its end. Messages that follow a write or a read wait as its reply does, because
+// subscribers would act on that state.
 type outgoing struct {
 	mu   lockorder.Mutex[lockorder.Outgoing] // held while messages or keyspace notifications are delivered
 	held []*parcel                           // in the order of their commands
 }
 
-// parcel has the messages of one command, transaction or script that wait for a commit.
+// parcel has the messages of one command, transaction or script that have to wait.
 type parcel struct {
 	from     *session
 	messages []messages.Message
+	last     bool // of its turn
 	settled  bool
 }
 
@@ -28,7 +30,7 @@ type parcel struct {
 type outbox struct {
 	staged  []messages.Message // of the running command, which owns this field
 	ready   []*parcel          // of this turn
-	waiting int                // parcels that are not delivered
+	waiting atomic.Int32       // parcels that are not delivered
 }
 
 // publishCommand returns the handler of PUBLISH or SPUBLISH. The reply counts the subscribers of
@@ -36,7 +38,7 @@ type outbox struct {
 func publishCommand(kind messages.Kind, audience pubsub.Kind) handlerFunc {
 	return func(s *session, args [][]byte) {
 		m := messages.Message{Kind: kind, Name: args[1], Body: args[2]}
-		if !s.multi.running && !s.mustHoldMessage() {
+		if !s.multi.running && !s.mustHoldMessage(s.turnTicket) {
 			s.w.Int(int64(s.srv.publishTogether(m)))
 			return
 		}
@@ -48,14 +50,15 @@ func publishCommand(kind messages.Kind, audience pubsub.Kind) handlerFunc {
 			s.outbox.staged = append(s.outbox.staged, m)
 		}
 		if !s.multi.running {
-			s.releaseMessages()
+			s.holdMessages()
 		}
 	}
 }
 
-// mustHoldMessage reports whether a message has to wait for a commit.
-func (s *session) mustHoldMessage() bool {
-	return s.srv.group.on && (s.outbox.waiting > 0 || (s.turnTicket != nil && !s.turnTicket.Empty()))
+// mustHoldMessage reports whether a message has to wait for earlier ones of the session, or for the
+// frames of t, which may be nil.
+func (s *session) mustHoldMessage(t *engine.Ticket) bool {
+	return s.outbox.waiting.Load() > 0 || (t != nil && !t.Empty() && s.srv.eng.RepliesWait())
 }
 
 // publishTogether delivers messages without others between them, and returns the number of
@@ -69,22 +72,31 @@ func (srv *Server) publishTogether(all ...messages.Message) (receivers int) {
 	return receivers
 }
 
-// releaseMessages passes the staged messages on. A transaction or script calls it while it is still
-// alone, so its messages come before those of the next one.
-func (s *session) releaseMessages() {
+// releaseMessages passes on the messages of a transaction or script with the ticket t. It is called
+// while that is still alone, so its messages come before those of the next one. In a replica group
+// they always wait, for the proof that this node is still the primary.
+func (s *session) releaseMessages(t *engine.Ticket) {
+	switch o := &s.outbox; {
+	case o.staged == nil: // nothing was published
+	case s.srv.group.on || s.mustHoldMessage(t):
+		s.holdMessages()
+	default:
+		s.srv.publishTogether(o.staged...)
+		o.staged = nil
+	}
+}
+
+// holdMessages makes a parcel of the staged messages.
+func (s *session) holdMessages() {
 	o, out := &s.outbox, &s.srv.outgoing
 	if o.staged == nil {
 		return
 	}
 	p := &parcel{from: s, messages: o.staged}
 	o.staged = nil
-	if !s.srv.group.on {
-		s.srv.publishTogether(p.messages...)
-		return
-	}
 	s.onLoop(func() {
 		o.ready = append(o.ready, p)
-		o.waiting++
+		o.waiting.Add(1)
 		out.mu.Lock()
 		defer out.mu.Unlock()
 		out.held = append(out.held, p)
@@ -95,18 +107,21 @@ func (s *session) releaseMessages() {
 // PUBLISH c m; UNSUBSCRIBE c; EXEC, the reply has counted the client as a receiver.
 func (s *session) beforeSubscriptionChange() {
 	if !s.srv.group.on {
-		s.releaseMessages()
+		s.releaseMessages(nil)
 	}
 }
 
-// sendOutbox runs at the end of a turn. It delivers the session's messages when everything is
-// committed that the session has seen before them, and drops them if that fails.
+// sendOutbox runs at the end of a turn. It delivers the session's messages when everything is safe
+// that the session has seen before them, and drops them if that is lost. The replies leave after
+// that, so what the client does next can't overtake its messages.
 func (s *session) sendOutbox() {
 	ready, ticket := s.outbox.ready, s.turnTicket
 	s.outbox.ready = nil
 	if ticket == nil {
 		ticket = new(engine.Ticket)
 	}
+	s.conn.Hold()
+	ready[len(ready)-1].last = true
 	s.srv.eng.OnSafe(ticket, func(err error) { s.srv.settleParcels(ready, err) })
 }
 
@@ -117,7 +132,7 @@ func (srv *Server) settleParcels(parcels []*parcel, err error) {
 	defer out.mu.Unlock()
 	for _, p := range parcels {
 		p.settled = true
-		if err != nil {
+		if engine.Lost(err) {
 			p.messages = nil
 		}
 	}
@@ -128,6 +143,9 @@ func (srv *Server) settleParcels(parcels []*parcel, err error) {
 		for _, m := range p.messages {
 			srv.publishMessage(m)
 		}
-		p.from.conn.Post(func() { p.from.outbox.waiting-- })
+		p.from.outbox.waiting.Add(-1)
+		if p.last {
+			p.from.conn.Release(nil)
+		}
 	}
 }

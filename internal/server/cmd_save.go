@@ -136,8 +136,8 @@ func parseShutdown(args [][]byte) (o shutdownOptions, ok bool) {
 
 // shutdownCommand is SHUTDOWN [NOSAVE|SAVE] [NOW] [FORCE] [ABORT]. The log is always brought to
 // disk. SAVE takes a snapshot as well. Without SAVE and NOSAVE, a snapshot is taken only if there
-// are save rules. FORCE shuts down even if the snapshot fails. NOW has no effect, because SHUTDOWN
-// does not wait for replicas. On success the client gets no reply: its connection closes when the
+// are save rules. FORCE shuts down even if the snapshot fails. NOW does not wait for replicas.
+// On success the client gets no reply: its connection closes when the
 // process ends.
 func shutdownCommand(s *session, args [][]byte) {
 	o, ok := parseShutdown(args)
@@ -174,6 +174,7 @@ func shutdownCommand(s *session, args [][]byte) {
 // not shut down.
 func (srv *Server) saveAtEnd(o shutdownOptions) error {
 	cfg := srv.config()
+	srv.stopNow.Store(o.now)
 	srv.dumpAtEnd.Store(cfg.KeepsDump() && !o.nosave && (o.save || len(cfg.Save) > 0))
 	if !o.save && (o.nosave || len(cfg.SnapshotRules()) == 0) {
 		return nil

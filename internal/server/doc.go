@@ -76,9 +76,10 @@
 //     safe yet, also those of reads.
 //  2. EndTurn settles all tickets at once. Under appendfsync everysec and no, that writes the log,
 //     and then the replies leave. Under always, the replies are withheld until the group commit is
-//     done.
+//     done, and so are the messages that follow a write (cmd_publish.go).
 //  3. If the log has failed, every reply in a span is replaced by MISCONF before anything leaves:
-//     nothing is acknowledged or shown that did not reach the log.
+//     nothing is acknowledged or shown that did not reach the log. A write that a full disk has
+//     only delayed gets no reply.
 //
 // In a replica group the replies are withheld until their round is committed. EndTurn also checks
 // the primary's lease. If a commit fails, the connection is closed: see group_replies.go.
@@ -87,7 +88,8 @@
 //
 // While every user may do everything, no command is checked. Otherwise a command is checked when it
 // arrives, also if it is queued then. It is checked again at EXEC, and before a command that has
-// waited runs. In a script, each call is checked.
+// waited runs. In a script, each call is checked. PAST commands are checked again after their waits
+// (cmd_past_rights.go).
 //
 // FEED.FOLLOW, FEED.READ and FEED.SCAN need a rule that covers each PREFIX of the request, or all
 // keys if it has none. A user who may not read all keys learns nothing about other keys: effects on

@@ -26,7 +26,7 @@ type group struct {
 	owed atomic.Int64  // clients of the ordinary port whose transaction the successor is running
 
 	deposals atomic.Uint64 // how often the clients were disconnected without a plan
-	jobs     atomic.Int64  // commands that show keys and run on goroutines
+	jobs     atomic.Int64  // commands on goroutines that write or, in a group, show keys
 	drained  atomic.Bool   // a handover has committed everything, and has held all commands since
 
 	afterHalt func() // from Disconnect until Halt, which one goroutine calls

@@ -86,10 +86,10 @@ func (s *session) keepUnrun(args [][]byte) {
 	s.conn.ParkRunning()
 }
 
-// leave gives the connection to the primary port, unless a command is still running or its
-// messages are not published yet. It runs at the end of a turn.
+// leave gives the connection to the primary port, unless a command is still running. It runs at
+// the end of a turn that withholds nothing.
 func (s *session) leave() {
-	if s.conn.IsClosed() || (s.conn.Parked() && s.unrun == nil) || s.outbox.waiting > 0 {
+	if s.conn.IsClosed() || (s.conn.Parked() && s.unrun == nil) {
 		return
 	}
 

@@ -36,7 +36,7 @@ func (r *report) counters() {
 
 	exceeded, current := r.srv.memory.Exceeded()
 	r.fields("evicted_keys", r.srv.eng.Evicted(), "evicted_clients", r.srv.evictedClients.Load(),
-		"evicted_scripts", r.srv.scripts.rt.Evicted(),
+		"dropped_clients", r.srv.droppedClients.Load(), "evicted_scripts", r.srv.scripts.rt.Evicted(),
 		"total_eviction_exceeded_time", exceeded.Milliseconds(), "current_eviction_exceeded_time", current.Milliseconds())
 	r.fields("keyspace_hits", st.Hits, "keyspace_misses", st.Misses)
 

@@ -25,6 +25,7 @@ const (
 	gateOutage                        // the replica group can't serve writes
 	gateCluster                       // cluster-enabled is set
 	gateNoMarker                      // the node has no marker that the cluster's topology has confirmed
+	gateDisk                          // the disk is slow
 	gateFailure                       // a test wants all commands to fail
 
 	gatePause    = gatePauseWrite | gatePauseAll
@@ -142,7 +143,8 @@ func (s *session) stopped(cmd *command.Command, args [][]byte, gate uint32) bool
 		gate&gateStale != 0 && s.staleRefused(cmd, args) ||
 		s.gate&gateSubscriber != 0 && s.onlySubscribes(cmd) ||
 		gate&gatePause != 0 && s.postponed(cmd, args, gate) ||
-		gate&gateClaims != 0 && s.awaitsClaim(cmd, args)
+		gate&gateClaims != 0 && s.awaitsClaim(cmd, args) ||
+		(gate&gateDisk != 0 && s.awaitsDisk(cmd, args))
 }
 
 // FailAll makes every command fail with an error reply, for package kevytest. "" ends that.

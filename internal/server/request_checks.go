@@ -93,8 +93,7 @@ func (s *session) stoppedByScript(cmd *command.Command, args [][]byte) bool {
 	if cmd.Flags&command.AllowBusy != 0 {
 		busyIn = 0
 	}
-	brief := s.srv.commits.Load() > 0 || s.srv.scripts.rt.Running() == 0
-	return g.Postpone(&postponed{s: s, cmd: cmd, args: args, brief: brief}, busyIn)
+	return g.Postpone(&postponed{s: s, cmd: cmd, args: args, brief: true}, busyIn)
 }
 
 // locksWatched reports whether a command takes shard locks because of the keys that the session
@@ -112,14 +111,9 @@ func (s *session) locksWatched(cmd *command.Command) bool {
 // lacksMemory refuses a command that needs memory if there is none below maxmemory, even after keys
 // were evicted. While a script runs nothing is evicted, and so nothing is refused.
 func (s *session) lacksMemory(cmd *command.Command, args [][]byte, gate uint32) bool {
-	// In a replica group, a reply after makeRoom waits for a commit. REPL.HELLO must not wait, because
-	// the commit may need that replica. Nor must PING or INFO, which tell why the group is down.
-	if s.srv.group.on && !s.showsData(cmd) && !s.needsMemory(cmd, args) {
-		return false
-	}
-
-	// An eviction is a write, so a read that made one would wait for a slow disk.
-	if !s.needsMemory(cmd, args) && s.srv.eng.DiskIsSlow() {
+	// An eviction is a write, so a read that made one would wait for the disk or for a commit. PING
+	// and INFO must not, nor must REPL.HELLO, whose replica the commit may need.
+	if !s.needsMemory(cmd, args) && s.srv.eng.RepliesWait() {
 		return false
 	}
 
@@ -235,4 +229,34 @@ func (s *session) mayWrite(cmd *command.Command, args [][]byte) bool {
 		flags |= s.multi.flags
 	}
 	return flags&(command.Write|command.MayReplicate) != 0
+}
+
+// awaitsDisk postpones a write for which a slow disk has not reserved space yet.
+func (s *session) awaitsDisk(cmd *command.Command, args [][]byte) bool {
+	srv, demand := s.srv, engine.Demand{}
+	add := func(cmd *command.Command, args [][]byte) {
+		flags := s.flagsOf(cmd, args)
+		if flags&command.Write != 0 || (flags&command.MayReplicate != 0 && cmd.Group == "scripting") {
+			srv.eng.AddDemand(&demand, cmd, args)
+		}
+	}
+	switch {
+	case cmd.Name == "exec":
+		for _, q := range s.multi.queue {
+			add(q.Cmd, q.Args)
+		}
+	case !s.multi.on:
+		add(cmd, args)
+	}
+	if srv.eng.Meets(demand) {
+		return false
+	}
+
+	if srv.diskQueue.Postpone(&postponed{s: s, cmd: cmd, args: args, brief: true}) {
+		srv.jobs.Go(func() {
+			srv.eng.Provide(demand)
+			srv.diskQueue.Retry()
+		})
+	}
+	return true
 }

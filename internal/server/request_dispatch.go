@@ -50,6 +50,7 @@ func (h handler) Closed(c *resp.Conn, cause error) {
 	h.srv.group.outage.Forget(s.id)
 	h.srv.routing.held.Forget(s.id)
 	h.srv.scripts.gate.Forget(s.id)
+	h.srv.diskQueue.Forget(s.id)
 	defer s.loop.connClosed()
 
 	s.loop.gate.Enter()

@@ -113,8 +113,9 @@ func (s *session) startJob(kind int, fn func(*job)) {
 		s.setReplyMode(replyOn)
 	}
 
-	// A handover of a replica group waits for the job, unless the job waits itself.
-	running := int64(bit(kind != jobWaits && s.showsData(cmd)))
+	// A handover and a stop wait for the job, unless the job waits itself.
+	awaited := s.showsData(cmd) || (cmd != nil && s.mayWrite(cmd, args))
+	running := int64(bit(kind != jobWaits && awaited))
 	s.srv.group.jobs.Add(running)
 	if s.showsData(cmd) {
 		j.dir = s.srv.eng.Dir()

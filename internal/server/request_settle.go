@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
 
@@ -57,6 +58,10 @@ func (h handler) EndTurn(touched []*resp.Conn) {
 		if s.outbox.ready != nil {
 			s.sendOutbox()
 		}
+		if s.delay.hold {
+			s.delay.hold, s.delay.held = false, true
+			c.Hold()
+		}
 		if s.turnTicket != nil && !s.turnTicket.Empty() {
 			l.turn.Merge(s.turnTicket)
 			l.turn.Sharers += bit(h.srv.loops.Several())
@@ -85,7 +90,7 @@ func (h handler) EndTurn(touched []*resp.Conn) {
 
 // ShortTurns implements resp.ShortTurner. Under always a turn may end with an fsync, so turns must
 // stay long.
-func (h handler) ShortTurns() bool { return !h.srv.eng.RepliesWait() }
+func (h handler) ShortTurns() bool { return h.srv.eng.Policy() != log.Always }
 
 // settle makes the writes of the turn as safe as appendfsync promises. If that takes a wait for the
 // disk, it withholds the replies until then. If the log fails, it replaces them with an error.
@@ -103,8 +108,12 @@ func (h handler) settle(l *loop, touched []*resp.Conn) {
 		for _, s := range held {
 			s.conn.Hold()
 		}
-		h.srv.limitUnwritten()
+		if h.srv.eng.DiskIsSlow() {
+			h.srv.setGate(gateDisk, true) // cron would be late
+		}
+		unwatch := h.srv.watchHangUp(held...)
 		h.srv.eng.OnSafe(&l.turn, func(err error) {
+			unwatch()
 			for _, s := range held {
 				s.conn.Release(func() {
 					if err != nil {
@@ -114,25 +123,6 @@ func (h handler) settle(l *loop, touched []*resp.Conn) {
 			}
 		})
 	}
-}
-
-// mostUnwritten bounds the frames that wait in memory for a slow disk. A connection runs nothing
-// while its reply waits, but clients time out and come back on new connections.
-const mostUnwritten = 8 << 20
-
-// limitUnwritten postpones further writes while too many wait for the disk.
-func (srv *Server) limitUnwritten() {
-	if srv.eng.Dir().Unwritten() < mostUnwritten || srv.diskHold.Swap(true) {
-		return
-	}
-	srv.pause.HoldForDisk(true)
-	srv.jobs.Go(func() {
-		for i := range srv.eng.Shards() {
-			_ = srv.eng.Flush(i) // the writers get the error
-		}
-		srv.pause.HoldForDisk(false)
-		srv.diskHold.Store(false)
-	})
 }
 
 // waiting returns the sessions whose replies depend on the log.
@@ -154,15 +144,20 @@ func (s *session) forgetSpans() {
 }
 
 // unacknowledge replaces the replies that depend on unsafe frames with an error, because the log
-// has not taken these frames. Reads keep their replies if the frames are only delayed. In a replica
-// group another node may have the frames, so the connection is closed instead.
+// has not taken these frames. If a write may still take effect, an error would invite the client to
+// repeat it, so the connection is closed instead. In a replica group another node may have the
+// frames. A full disk only delays them, and reads then keep their replies.
 func (s *session) unacknowledge(cause error) {
 	if s.srv.group.on {
 		s.abandon()
 		return
 	}
 	if !engine.Lost(cause) {
-		s.spans = slices.DeleteFunc(s.spans, func(p span) bool { return !p.wrote })
+		if i := slices.IndexFunc(s.spans, func(p span) bool { return p.wrote }); i >= 0 {
+			s.dropReply(s.spans[i].start)
+			s.conn.CloseAfterReply()
+		}
+		return
 	}
 	if len(s.spans) == 0 {
 		return

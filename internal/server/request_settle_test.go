@@ -372,19 +372,30 @@ func (c *client) doAll(lines []string) (reply string) {
 }
 
 // TestReadAfterAnUnwrittenWrite reads a key in the turn of a write that does not reach the file. If
-// the write is lost, the read must not show it. A full disk only delays the write, and reads work.
+// the write is lost, the read must not show it. A full disk only delays the write, so the write
+// must get no error, and reads work.
 func TestReadAfterAnUnwrittenWrite(t *testing.T) {
-	for cause, want := range map[error]string{syscall.EIO: "-MISCONF*", syscall.ENOSPC: "new"} {
+	for _, cause := range []error{syscall.EIO, syscall.ENOSPC} {
 		fs := faultfs.New(vfs.NewMem())
-		c := start(t, testOptions{fs: fs}).client()
+		s := start(t, testOptions{fs: fs})
+		c := s.client()
 		c.want("SET k old", "+OK")
 		fs.Inject(faultfs.OnPath(".seg", faultfs.FailNth(faultfs.OpWriteAt, 1, cause)))
+		c.Queue(wire.Bytes("PING"))
 		c.Queue(wire.Bytes("SET", "k", "new"))
 		c.Queue(wire.Bytes("GET", "k"))
 		if err := c.Flush(); err != nil {
 			t.Fatal(err)
 		}
-		if write, read := c.read(), c.read(); !fits(write, "-MISCONF*") || !fits(read, want) {
+		if got := c.read(); got != "+PONG" {
+			t.Errorf("%v: PING %s", cause, got)
+		}
+		if errors.Is(cause, syscall.ENOSPC) {
+			if rest, closed, _ := c.ReadAll(wait.Limit); len(rest) > 0 || !closed {
+				t.Errorf("a delayed write gets %q", rest)
+			}
+			s.client().want("GET k", "new")
+		} else if write, read := c.read(), c.read(); !fits(write, "-MISCONF*") || !fits(read, "-MISCONF*") {
 			t.Errorf("%v: SET %s, GET %s", cause, write, read)
 		}
 	}

@@ -2,8 +2,10 @@ package server
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
 	"github.com/kevydb/kevy/internal/testkit/tier"
@@ -138,4 +140,113 @@ func TestReadsPassTheWritesAfterAFlush(t *testing.T) {
 	s.othersGoOn()
 	stall.End()
 	s.wantReply(s.writer, "+OK")
+}
+
+// stallNoticed stalls all calls, and returns when the server knows that its disk is slow.
+func (s *stalling) stallNoticed() (end func()) {
+	syncs := s.stall(faultfs.OpSync)
+	s.client().send("SET first 1")
+	wait.For(s.t, "the stall", func() bool { return s.eng.Dir().Slow() && syncs.Met() })
+	all := s.stall()
+	time.Sleep(2 * cronPeriod)
+	return func() { syncs.End(); all.End() }
+}
+
+func TestPollBesideAWaitingTransaction(t *testing.T) {
+	tier.Long(t)
+	s := startStalling(t, "shards", "16")
+	position := strings.Fields(strings.Trim(s.reader.do("FEED.FOLLOW $"), "*[]"))[0]
+	for range 2 { // later polls are answered on the loop
+		s.reader.do("FEED.FOLLOW " + position)
+	}
+	own := s.sendEach("MSET a 1 b 2 c 3;FEED.FOLLOW " + position)[0]
+	if write, poll := own.read(), own.read(); write != "+OK" || strings.Count(poll, "change") != 3 {
+		t.Errorf("MSET: %s; the poll in its pipeline: %s", write, poll)
+	}
+
+	end := s.stallNoticed()
+	s.writer.send("MSET a 4 b 5 c 6")
+	s.writer.silent()
+	polls := s.sendEach("FEED.FOLLOW " + position)
+	for shard := range 16 {
+		polls = append(polls, s.sendEach(fmt.Sprintf("FEED.READ %d %d 0", shard, s.eng.Dir().Log(shard).Generation()))...)
+	}
+	s.writer.silent()
+	s.othersGoOn()
+	end()
+	s.wantReply(s.writer, "+OK")
+	for _, c := range polls {
+		c.read()
+	}
+}
+
+// On a quiet server, the FLUSHALL is the first to meet the stall.
+func TestReadsPassAWaitingFlush(t *testing.T) {
+	for policy, kinds := range map[string][]faultfs.OpKind{"everysec": nil, "no": nil, "always": {faultfs.OpSync}} {
+		t.Run(policy, func(t *testing.T) {
+			s := startStalling(t, "appendfsync", policy)
+			s.writer.want("WAITAOF 1 0 0", "*[:1 :0]")
+			stall := s.stall(kinds...)
+			s.writer.send("FLUSHALL")
+			wait.For(t, "the flush", stall.Met)
+			s.writer.silent()
+			s.othersGoOn()
+			stall.End()
+			s.wantReply(s.writer, "+OK")
+		})
+	}
+}
+
+func TestMessagesWaitForTheDisk(t *testing.T) {
+	tier.Long(t)
+	for _, policy := range []string{"everysec", "always"} {
+		t.Run(policy, func(t *testing.T) {
+			s := startStalling(t, "appendfsync", policy, "notify-keyspace-events", "E$")
+			listener := s.client()
+			listener.do("PSUBSCRIBE *")
+			end := s.stallNoticed()
+			if policy != "always" {
+				listener.read() // the write that has met the stall
+			}
+
+			lines := []string{
+				"MULTI;SET a 1;PUBLISH c transaction;EXEC", "SET b 1;PUBLISH c pipeline",
+				"EVAL redis.call('SET','c',1)redis.call('PUBLISH','c','script') 0",
+			}
+			allSilent(t, append(lines, "PSUBSCRIBE"), append(s.sendEach(lines...), listener))
+			s.reader.want("PUBLISH c unrelated", ":1")
+			s.wantReply(listener, "*[pmessage * c unrelated]")
+
+			end()
+			for heard := 0; heard < len(lines); {
+				heard += bit(!strings.Contains(listener.read(), "__keyevent"))
+			}
+		})
+	}
+}
+
+func TestDiskFillsDuringAStall(t *testing.T) {
+	tier.Long(t)
+	s := startStalling(t)
+	end := s.stallNoticed()
+	var writers []*client
+	for i := range 12 {
+		writers = append(writers, s.client())
+		writers[i].send(fmt.Sprintf("SET k%d %s", i, strings.Repeat("x", 1<<20)))
+	}
+	wait.For(t, "postponed writes", func() bool { return s.reader.field("clients", "blocked_clients") != "0" })
+	s.disk.SetFull(true)
+	end()
+
+	var replies []string
+	for _, c := range writers {
+		replies = append(replies, c.read())
+	}
+	s.disk.SetFull(false)
+	for i, reply := range replies {
+		s.reader.want(fmt.Sprint("EXISTS k", i), fmt.Sprint(":", bit(reply == "+OK")))
+	}
+	if !slices.ContainsFunc(replies, func(r string) bool { return fits(r, "-MISCONF*") }) {
+		t.Errorf("the disk has refused nothing: %v", replies)
+	}
 }

@@ -185,7 +185,7 @@ func (s *session) runScript(r *scriptRoutine) {
 		j.w.Buf, s.outbox.staged = j.w.Buf[:0], nil
 		j.w.Error(err.Error())
 	}
-	s.releaseMessages()
+	s.releaseMessages(&j.ticket)
 }
 
 // keepDatabase returns a function that ends what a script has done with SELECT.

@@ -95,7 +95,6 @@ type Server struct {
 	retaining lockorder.Mutex[lockorder.ShardSettings] // one applyRetention at a time
 
 	disk     diskwatch.Watch
-	diskHold atomic.Bool                // see limitUnwritten
 	gate     atomic.Uint32              // reasons to send requests through slowPath, see request_admit.go
 	lfu      atomic.Bool                // maxmemory-policy is an LFU policy
 	handlers []func(*session, [][]byte) // by command id
@@ -108,6 +107,7 @@ type Server struct {
 	routing   routing
 	expiry    lockorder.Mutex[lockorder.Expiry] // one pauseExpiry at a time
 	pause     pause.Clients
+	diskQueue pause.Disk
 	loops     pause.Loops
 	longExec  lockorder.Mutex[lockorder.LongExec] // held by a transaction that runs alone, off its loop
 	scripts   scripts
@@ -118,6 +118,7 @@ type Server struct {
 	questions *history.Budget
 	rdbFile   *toredis.DumpFile
 	dumpAtEnd atomic.Bool      // see WriteLastDump
+	stopNow   atomic.Bool      // SHUTDOWN NOW: the stop waits for no replica
 	targets   transfer.Targets // of MIGRATE
 
 	// What clients get besides replies.
@@ -137,6 +138,7 @@ type Server struct {
 	stats          *stats.Counters
 	outliers       stats.Outliers
 	evictedClients atomic.Uint64
+	droppedClients atomic.Uint64              // have hung up, and a command of theirs has not run
 	netBase        atomic.Pointer[resp.Stats] // counters at the last CONFIG RESETSTAT
 	selectLog      stats.OncePerSecond        // limits the log lines of refuseDatabase
 
@@ -292,6 +294,7 @@ func (srv *Server) Shutdown(ctx context.Context) error {
 	srv.awaitConsumers()
 
 	err := errors.Join(srv.rs.Shutdown(ctx), srv.metrics.Stop(ctx), srv.console.Stop(ctx))
+	srv.pause.HoldForStop(false) // the keys of an embedded store go on expiring
 
 	// Positions are saved only if no goroutine can still append to the log. Otherwise they might be
 	// wrong, and without them replicas just take a full copy.
@@ -339,6 +342,7 @@ func (srv *Server) cron() {
 			net := srv.rs.Stats()
 			srv.stats.SampleRates(now, net.BytesIn, net.BytesOut)
 			srv.eng.ShowSafe()
+			srv.setGate(gateDisk, srv.eng.DiskIsSlow())
 			srv.memory.Check()
 			srv.checkSnapshots()
 			srv.dumpIfDue()

@@ -76,6 +76,7 @@ type session struct {
 	replica      bool          // one of a replica's connections
 	signsOfLife  signsOfLife
 
+	delay       delay
 	patience    pause.Patience // with an outage of the replica group
 	administers atomic.Bool    // a command reads or changes the record of the replica group
 	sawReplica  atomic.Bool    // the server has answered more than AUTH while it was a replica

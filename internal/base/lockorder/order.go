@@ -29,7 +29,8 @@ type (
 	Pause         below[Group]         // CLIENT PAUSE
 	Outage        below[Pause]         // the requests that wait for a replica group
 	ScriptGate    below[Outage]        // the requests that wait for a script
-	Expiry        below[ScriptGate]    // expiry is paused or resumed
+	Disk          below[ScriptGate]    // the requests that wait for disk space
+	Expiry        below[Disk]          // expiry is paused or resumed
 	Users         below[Expiry]        // the users
 	Wanted        below[Users]         // which changes the engine reports
 	Format        below[Wanted]        // the data format changes

@@ -17,7 +17,7 @@ type Clients struct {
 	until   time.Time // no write runs before this time
 	all     bool      // no other command does either
 	held    bool      // no write runs during a failover, whatever clients say
-	forDisk bool      // nor while a slow disk has too much to write
+	forStop bool      // nor while a stop waits for replicas
 	timer   *time.Timer
 	waiting queue
 }
@@ -45,8 +45,8 @@ func (p *Clients) End() {
 // Hold begins or ends the pause of writes for a failover. It is independent of Begin and End.
 func (p *Clients) Hold(on bool) { p.set(&p.held, on) }
 
-// HoldForDisk is Hold for a slow disk, and independent of it.
-func (p *Clients) HoldForDisk(on bool) { p.set(&p.forDisk, on) }
+// HoldForStop is Hold for a stop, and independent of it.
+func (p *Clients) HoldForStop(on bool) { p.set(&p.forStop, on) }
 
 func (p *Clients) set(reason *bool, on bool) {
 	p.mu.Lock()
@@ -73,7 +73,7 @@ func (p *Clients) update() {
 	// Reads may run again even if a failover still holds writes. So all requests are retried, and
 	// the writes among them come back.
 	p.until, p.all = time.Time{}, false
-	p.OnChange(p.held || p.forDisk, false)
+	p.OnChange(p.held || p.forStop, false)
 	p.waiting.retryAll()
 }
 
@@ -88,7 +88,7 @@ func (p *Clients) expired() {
 func (p *Clients) Postpone(r Request) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.held && !p.forDisk && !time.Now().Before(p.until) {
+	if !p.held && !p.forStop && !time.Now().Before(p.until) {
 		return false
 	}
 	p.waiting.add(r)

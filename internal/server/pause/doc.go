@@ -1,10 +1,11 @@
-// Package pause makes requests wait without blocking their event loop. There are four reasons
+// Package pause makes requests wait without blocking their event loop. There are five reasons
 // to wait:
 //
-//   - Clients is CLIENT PAUSE, and the pause of writes during a failover.
+//   - Clients is CLIENT PAUSE, and the pause of writes during a failover or a stop.
 //   - Scripts keeps the loops away from the shard locks while a long script holds them.
 //   - Outage is the time in which a replica group can't serve commands.
 //   - Slots is the time in which a node of a cluster can neither serve a slot nor name its owner.
+//   - Disk is the time in which a slow disk reserves space for writes.
 //
 // The first three report through a callback when a pause begins or ends. The server keeps that in
 // one atomic word, so requests cost nothing here while there is no pause. During a pause the server

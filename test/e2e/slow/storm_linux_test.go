@@ -122,6 +122,9 @@ func (s *storm) stallDisk() {
 		time.Sleep(100 * time.Millisecond)
 		return c.InfoInt("aof_delayed_fsync") > delays && strings.Contains(s.first().Log(), "the disk is slow")
 	})
+
+	// A message leaves with the reply of its write, so nobody hears of the write that waits.
+	wait.For(s.t, "the subscriber to be level with the writer", func() bool { return s.heard.Load() <= s.written.Load() })
 }
 
 // freezeMember returns when the status names the member. Clients use the ports of the first node.
@@ -159,7 +162,8 @@ func (s *storm) othersGoOn() {
 	s.readsGoOn()
 	before := s.written.Load()
 	wait.For(s.t, "a write", func() bool { return s.written.Load() > before })
-	wait.For(s.t, "the consumer with a fast link", func() bool { return s.seen[0].Load() > before })
+	wait.For(s.t, "the near consumers", func() bool { return min(s.seen[0].Load(), s.seen[1].Load()) > before })
+	wait.For(s.t, "the subscriber", func() bool { return s.heard.Load() > before })
 
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.first().Pid()))
 	must(s.t, err)

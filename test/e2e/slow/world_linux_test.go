@@ -39,7 +39,8 @@ type world struct {
 	links           map[string]*far.Proxy
 
 	written, sunk atomic.Int64
-	seen          [6]atomic.Int64 // by consumer
+	seen          [7]atomic.Int64 // by consumer
+	heard         atomic.Int64
 	clients       sync.WaitGroup
 }
 
@@ -56,7 +57,7 @@ func newWorld(t *testing.T, isGroup bool) *world {
 	bucket := regexp.MustCompile(`127\.0\.0\.1:\d+`).FindString(plain)
 	flags := []string{
 		"--archive-url", strings.Replace(plain, bucket, w.behindLink("bucket", bucket), 1), "--log-segment-size", "1mb",
-		"--shards", "2",
+		"--shards", "16",
 	}
 	if isGroup {
 		w.group = group.New(t, group.Options{Flags: flags})
@@ -69,7 +70,7 @@ func newWorld(t *testing.T, isGroup bool) *world {
 		w.addr = w.single.Addr
 	}
 	source := strings.Replace(w.behindLink("replica", w.addr), ":", " ", 1)
-	w.replica = proc.ForTest(t, "--shards", "2", "--replicaof", source)
+	w.replica = proc.ForTest(t, "--shards", "16", "--replicaof", source)
 
 	var start wire.Reply
 	wait.NoError(t, "the first keys", func() (err error) {
@@ -80,11 +81,14 @@ func newWorld(t *testing.T, isGroup bool) *world {
 	})
 	t.Cleanup(w.clients.Wait)
 	w.startRelay()
-	w.consume(w.addr, start.Elems[0].Text(), &w.seen[0])
+	position := start.Elems[0].Text()
+	w.consume(w.addr, position, &w.seen[0], "BLOCK", "1000")
+	w.consume(w.addr, position, &w.seen[1]) // polls
 	distant := w.behindLink("consumers", w.addr)
-	for i := 1; i < len(w.seen); i++ {
-		w.consume(distant, start.Elems[0].Text(), &w.seen[i])
+	for i := 2; i < len(w.seen); i++ {
+		w.consume(distant, position, &w.seen[i], "BLOCK", "1000")
 	}
+	w.subscribe()
 	w.write()
 	return w
 }
@@ -138,20 +142,37 @@ func (w *world) write() {
 	filler := strings.Repeat("x", 8<<10)
 	w.repeat(w.addr, func(c *wire.Conn) error {
 		n := w.written.Load() + 1
-		_, err := c.Must("MSET", "n", fmt.Sprintf("#%d#", n), fmt.Sprint("filler", n%50), filler)
-		if err == nil {
+		text := fmt.Sprintf("#%d#", n)
+		replies, err := c.Pipeline([][][]byte{
+			wire.Bytes("MULTI"), wire.Bytes("MSET", "n", text, fmt.Sprint("filler", n%50), filler),
+			wire.Bytes("PUBLISH", "written", text), wire.Bytes("EXEC"),
+		})
+		if err == nil && len(replies[3].Elems) == 2 {
 			w.written.Store(n)
 		}
 		return err
 	})
 }
 
-func (w *world) consume(addr, position string, seen *atomic.Int64) {
+func (w *world) consume(addr, position string, seen *atomic.Int64, options ...string) {
 	w.repeat(addr, func(c *wire.Conn) error {
-		r, err := c.Must("FEED.FOLLOW", position, "PREFIX", "n", "BLOCK", "1000")
+		r, err := c.Must(append([]string{"FEED.FOLLOW", position, "PREFIX", "n"}, options...)...)
 		if err == nil {
 			position = r.Elems[0].Text()
 			w.count(r.Elems[1].Flat(), seen)
+		}
+		return err
+	})
+}
+
+// subscribe notes the newest number that the writer has published.
+func (w *world) subscribe() {
+	w.repeat(w.addr, func(c *wire.Conn) error {
+		r, err := c.Must("SUBSCRIBE", "written")
+		for ; err == nil && w.t.Context().Err() == nil; r, err = c.Read() {
+			if n := parse(number.FindString(r.Flat())); n > 0 {
+				w.heard.Store(n)
+			}
 		}
 		return err
 	})
