@@ -5,23 +5,26 @@ import (
 	"testing"
 )
 
-// Each of these ids displaces the one before it.
+// The first three keys share a home, so they take the highest spares. Each of the falling ids then
+// has its home in the spare that was taken last.
 func TestFallingIDsKeepShortChains(t *testing.T) {
-	table := New(Options{}).NewTable(0, 0)
-	const first, ids = 1_590_000, 50_000
+	const first, ids, homes = 1_556_167, 50_000, 1<<16 - 1
+	table := New(Options{}).NewTable(0, homes)
+	keys := []int{first + 1, first + 1 + homes, first + 1 + 2*homes}
 	for i := range ids {
-		*table.slot(number(float64(first - i))) = number(1)
+		keys = append(keys, first-i)
 	}
-	steps := 0
-	for i := range ids {
-		key := number(float64(first - i))
-		n := &table.nodes[table.place(key, hashValue(key))]
-		for ; n.key != key; steps++ {
+	for _, id := range keys {
+		*table.slot(number(float64(id))) = number(1)
+	}
+	for _, id := range keys {
+		key, steps := number(float64(id)), 0
+		for n := &table.nodes[table.place(key, hashValue(key))]; n.key != key; steps++ {
 			n = &table.nodes[n.next-1]
 		}
-	}
-	if steps > 10*ids {
-		t.Errorf("%d ids take %d steps to find", ids, steps)
+		if steps > 2 {
+			t.Fatalf("%d takes %d steps to find", id, steps)
+		}
 	}
 }
 

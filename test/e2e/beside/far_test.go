@@ -189,7 +189,7 @@ func TestFarUndoLeavesAFullProxy(t *testing.T) {
 	p := startRedis(t, "redis88")
 	proxy, waiting := fullProxy(t, p.redis.Addr, 10)
 	p.follow("redis://" + far.New(t, proxy, far.Link{RTT: 20 * time.Millisecond}).Addr)
-	p.repeat(5000, "SET key:# #")
+	p.repeat(12_000, "SET key:# #")
 	flags := p.accident(func() { p.Lines("FLUSHALL") })
 
 	queued := 0
@@ -200,7 +200,7 @@ func TestFarUndoLeavesAFullProxy(t *testing.T) {
 		return nil
 	})
 	r := p.undo(flags...)
-	if stop(); r.Keys != 5000 || queued > 250 {
+	if stop(); r.Keys != 12_000 || queued > 250 {
 		t.Errorf("%d keys are back, and %d requests would have queued", r.Keys, queued)
 	}
 }
