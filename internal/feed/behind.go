@@ -39,6 +39,7 @@ func dropWhenUnused(feed weak.Pointer[Feed], index weak.Pointer[search.Index], u
 		case x.Stats().Uses == uses:
 			f.index.CompareAndSwap(x, nil)
 		default:
+			x.AgeNames()
 			dropWhenUnused(feed, index, x.Stats().Uses)
 		}
 	})
@@ -54,7 +55,7 @@ func (f *Feed) Searches() (s search.Stats) {
 
 // wanted returns the frames that may concern the request, whatever its permissions are.
 func (c *consumer) wanted() search.Filter {
-	f := search.Filter{DB: c.filter.DB, Prefixes: c.filter.keys, FailOpen: !c.follows}
+	f := search.Filter{DB: c.filter.DB, Prefixes: c.filter.keys, FailOpen: !c.follows, NamesOnly: c.namesOnly}
 	if c.filter.AllDBs {
 		f.DB = search.AllDBs
 	}

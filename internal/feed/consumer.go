@@ -29,6 +29,8 @@ type consumer struct {
 	follows bool  // FEED.FOLLOW
 	sieve   sieve // of its prefixes; empty for FEED.READ
 
+	namesOnly bool // its events have nothing of a frame but the key
+
 	// The request has found nothing before at. For FEED.READ, at has only the shard firstShard.
 	at         position
 	firstShard int

@@ -37,6 +37,7 @@
 //     Memory answers only what is certain. Every error and every gap comes from the log.
 //   - The log's files serve all others, on a goroutine. A few read at a time, the oldest first.
 //     Each searches for the prefixes of all who wait (package search), so a crowd costs one pass.
+//     Those who want only names share them there, so each value is read once for all caches.
 //
 // A consumer changes between the two with each request, so a slow one holds nothing back.
 //

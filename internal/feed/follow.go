@@ -70,6 +70,7 @@ func (f *Feed) newFollower(req *FollowRequest, by *Caller, known knownPosition) 
 	by.limit(&r.req.Filter)
 	r.begin(f, by, &r.req.Filter, req.Block)
 	r.follows, r.sieve = true, newSieve(r.req.Prefixes)
+	r.namesOnly = req.KeysOnly && !req.WithMeta && !req.WithOld
 	r.at, r.validIn = known.at, known.dir
 	if known.dir == nil {
 		r.at, _ = parsePosition(req.Position) // start reports the error

@@ -33,6 +33,7 @@ type merge struct {
 	open   log.ShardSet
 
 	events, bytes int  // passed to the sink
+	read          int  // bytes of the frames that were taken
 	marked        bool // the sink has got a marker
 	*group             // the transaction under way
 }
@@ -110,7 +111,13 @@ func ignoreFull(err error) error {
 	return err
 }
 
-func (m *merge) full() bool { return m.events >= m.req.Count || m.bytes >= replyBytes || m.marked }
+// full reports whether the reply ends before the next transaction. With KEYSONLY, the names of
+// 4,096 values of 100 KB make a short reply, but reading them can take longer than the client
+// waits. An empty reply never ends early, because it would say "caught up".
+func (m *merge) full() bool {
+	hasReadEnough := m.events > 0 && m.read >= replyBytes
+	return m.events >= m.req.Count || m.bytes >= replyBytes || hasReadEnough || m.marked
+}
 
 // openShards opens a reader on every shard. It checks all of them before anything is delivered, so
 // no event of another history comes before the gap.
@@ -255,6 +262,7 @@ func (m *merge) peek(shard int) (*log.Frame, error) {
 func (m *merge) take(shard int) {
 	s, k := &m.shards[shard], &m.marks[shard]
 	k.next = log.Cursor{Generation: s.head.Cursor.Generation, Offset: s.head.Cursor.Offset + 1}
+	m.read += len(s.head.Payload) + len(s.head.Old)
 	k.sum, k.keys, s.head = s.head.Sum, 0, nil
 }
 

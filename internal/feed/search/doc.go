@@ -8,8 +8,11 @@
 // Prefixes are numbered as they arrive. So one number says for which of them a range was searched,
 // and a range without matches takes no memory for each prefix.
 //
-// The index can only skip, and it is a cache: what it has dropped is read again. It takes about 16
-// MB at most, and holds neither keys nor values.
+// A Reader that wants only the names of keys leaves its frames in the index, without their values.
+// The next one reads no file for them, so a name costs it the same for any size of value.
+//
+// The index is a cache: what it has dropped is read again. It takes about 16 MB at most, and 8 MB
+// more for names. It holds no values.
 //
 // Sealed segments are sorted by key. A lone consumer uses that order, which is much cheaper than
 // decompressing all frames for the index. A crowd shares one pass over them.

@@ -32,6 +32,7 @@ type Index struct {
 	searching []sync.Mutex
 	queries   atomic.Int64 // between Query.Join and Query.Leave
 	decoded   atomic.Uint64
+	names     names
 
 	mu    sync.Mutex
 	clock uint64 // counts uses, for dropping what was used least recently
@@ -76,14 +77,14 @@ func (x *Index) Dir() *log.Dir { return x.dir }
 type Stats struct {
 	Uses    uint64
 	Decoded uint64 // frames, by all readers
-	Bytes   int    // of prefixes and lists
+	Bytes   int    // of prefixes, lists and names
 }
 
 // Stats returns the present figures.
 func (x *Index) Stats() Stats {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	return Stats{x.clock, x.decoded.Load(), x.termBytes + x.pageBytes}
+	return Stats{x.clock, x.decoded.Load(), x.termBytes + x.pageBytes + x.names.bytes()}
 }
 
 // term returns the term of a prefix, and adds it if it is new. REQUIRES: mu held.

@@ -15,6 +15,10 @@ type Filter struct {
 	DB       int           // or AllDBs
 	Prefixes prefixset.Set // the empty prefix stands for all keys
 	FailOpen bool          // also all frames with several keys
+
+	// NamesOnly allows frames without their values, old values and authors. The caller must not change
+	// them, and all its readers must have the option Groups.
+	NamesOnly bool
 }
 
 // Narrows reports whether the filter leaves out keys of its database.

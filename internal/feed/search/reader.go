@@ -90,6 +90,11 @@ func (r *Reader) Cursor() log.Cursor {
 
 // Next returns the next frame, which is valid until the next call, or io.EOF.
 func (r *Reader) Next() (f *log.Frame, err error) {
+	if r.q.NamesOnly {
+		if f := r.nextName(); f != nil {
+			return f, nil
+		}
+	}
 	if err := r.open(r.sorted); err != nil {
 		return nil, err
 	}
@@ -114,6 +119,9 @@ func (r *Reader) Next() (f *log.Frame, err error) {
 	}
 	if err != nil {
 		return nil, err
+	}
+	if r.q.NamesOnly {
+		r.q.x.names.add(r.log.Shard(), f, &r.q.effect)
 	}
 	r.decoded++
 	r.gap, r.inGroup = r.from.Cursor(), r.options.Groups && !f.GroupLast
