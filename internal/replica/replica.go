@@ -102,6 +102,7 @@ type Status struct {
 
 	FromRedis     bool   // it is a Redis primary
 	PrimaryOffset int64  // position in the stream of a Redis primary up to which everything is applied
+	PrimaryGoal   int64  // where that stream ended at the last connection; 0 if not known
 	ClockAheadMS  int64  // how far the clock of a Redis primary was ahead at the last connection
 	LeftOut       uint64 // values and commands of a Redis primary that the store lacks
 

@@ -46,7 +46,7 @@ func (s *Status) Stale(now time.Time) string {
 		return primary + " has data that this server can't take: see repl_error in INFO replication"
 	case !s.Up:
 		return "the link to " + primary + " is down: " + cmp.Or(s.Err, "connecting")
-	case s.goal != nil:
+	case s.goal != nil, s.FromRedis && s.PrimaryOffset < s.PrimaryGoal:
 		return "the server is catching up with " + primary
 	case now.Sub(s.LastIO) > staleAfter:
 		return fmt.Sprintf("%s has sent nothing for more than %v", primary, staleAfter)

@@ -126,6 +126,14 @@ func (r *Replica) Replicate(
 	if err := r.links.connected(r.at.Replid, info["run_id"], gap); err != nil {
 		r.logger.Warn("replication: after a restart, kevy will not know when the link was down", "error", err)
 	}
+
+	// The store is stale until it has what the primary had just now. An offset of another stream, as
+	// after a failover between INFO and PSYNC, might never be reached.
+	goal, _ := info.Int("master_repl_offset")
+	if info["master_replid"] != r.at.Replid {
+		goal = 0
+	}
+	note(func(s *replica.Status) { s.PrimaryGoal = goal })
 	if l.answer[0] != "CONTINUE" {
 		r.settled(note)
 	}
