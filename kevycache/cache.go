@@ -18,6 +18,8 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"math"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -39,6 +41,16 @@ type Options struct {
 	Prefixes []string
 	// MaxEntries bounds the cache, which drops the least recently used entry. The default is 10,000.
 	MaxEntries int
+	// MaxBytes also bounds the cache, by the size of its keys and values. The values must then be of
+	// type string or []byte, or have a method Size() int. By default there is no such bound.
+	MaxBytes int
+	// MaxAge is how long an entry is served at most. It bounds what the feed can't report, such as a
+	// TTL that has run out in a followed Redis. Each entry ends up to a fifth earlier. By default
+	// entries stay until their keys change.
+	MaxAge time.Duration
+	// StartOffline lets Open succeed although the server can't be reached. Reads call the loader
+	// until it can.
+	StartOffline bool
 	// MaxStaleness is how old a hit can be. The default is a second, and the least is 10 ms.
 	MaxStaleness time.Duration
 	// TLS is for a rediss:// URL. By default the system's CAs are trusted.
@@ -51,6 +63,10 @@ func (o *Options) check() error {
 		return errors.New(`no Prefixes: name some, or "" for all keys`)
 	case o.MaxEntries < 1:
 		return fmt.Errorf("MaxEntries is %d, and must be positive", o.MaxEntries)
+	case o.MaxBytes < 0:
+		return fmt.Errorf("MaxBytes is %d, and must not be negative", o.MaxBytes)
+	case o.MaxAge < 0:
+		return fmt.Errorf("MaxAge is %v, and must not be negative", o.MaxAge)
 	case o.MaxStaleness < 10*time.Millisecond:
 		return fmt.Errorf("MaxStaleness is %v, and must be at least 10ms", o.MaxStaleness)
 	}
@@ -62,19 +78,17 @@ func (o *Options) check() error {
 	return nil
 }
 
-// Stats are a cache's counters and its state. Each Get is a hit, a miss or a bypass.
+// Stats are a cache's counters and its state. Each key that is read is a hit, a miss or a bypass.
 type Stats struct {
 	Hits, Misses  uint64
 	Bypasses      uint64 // reads that went to the loader because the cache was not live
 	Invalidations uint64 // entries that were dropped because their key changed
 	Resets        uint64 // how often all entries were dropped
 	Entries       int
+	Bytes         int   // the size of the entries, with MaxBytes
 	Live          bool  // the feed has caught up within MaxStaleness, so entries are served
 	Err           error // what has gone wrong since the feed last caught up, or nil
 }
-
-// Loader reads the value of a key from the server.
-type Loader[V any] func(ctx context.Context, key string) (V, error)
 
 // Cache holds values by the key that they were read from. It is safe for concurrent use.
 type Cache[V any] struct {
@@ -83,40 +97,39 @@ type Cache[V any] struct {
 	watching sync.WaitGroup
 
 	mu        sync.Mutex
-	entries   *simplelru.LRU[string, V]
-	flights   map[string]*flight[V] // the loads whose key has not changed since they began
+	entries   *simplelru.LRU[string, entry[V]]
+	flights   map[string][]*flight[V] // the loads whose key has not changed since they began, oldest first
 	liveUntil time.Time
 	stats     Stats
 	closed    bool
 }
 
-// flight is a load that concurrent misses share.
-type flight[V any] struct {
-	done      chan struct{}
-	value     V
-	err       error
-	abandoned bool // its caller has given up or panicked, so the others must load by themselves
+// entry is a cached value.
+type entry[V any] struct {
+	value  V
+	size   int
+	loaded time.Time // when its load began
+	maxAge time.Duration
 }
 
 // Open connects to the server, to the primary port of a replica group, or to any node of a cluster.
 // The URL is redis://[[USER]:PASSWORD@]HOST[:PORT][/DB], the same with rediss:// for TLS, or
 // unix:///PATH. ctx limits only this call.
 //
-// Open fails if the server can't be reached, or refuses. If it is only not ready yet, the cache
-// begins by calling the loader.
+// Open fails if the server refuses, and without StartOffline also if it can't be reached. If it is
+// only not ready yet, the cache begins by calling the loader.
 func Open[V any](ctx context.Context, url string, o Options) (*Cache[V], error) {
-	o.Prefixes = slices.Clone(o.Prefixes)
-	o.MaxEntries = cmp.Or(o.MaxEntries, 10_000)
-	o.MaxStaleness = cmp.Or(o.MaxStaleness, time.Second)
 	seed, err := parseURL(url, o.TLS)
-	if err = cmp.Or(err, o.check()); err != nil {
+	if err != nil {
+		return nil, fmt.Errorf("kevycache: %w", err)
+	}
+	c, err := newCache[V](o)
+	if err != nil {
 		return nil, fmt.Errorf("kevycache: %w", err)
 	}
 
-	c := &Cache[V]{options: o, flights: map[string]*flight[V]{}}
-	c.entries, _ = simplelru.NewLRU[string, V](o.MaxEntries, nil) // the size is checked
-	w := newWatcher(seed, &o, c)
-	if err := w.start(ctx); err != nil {
+	w := newWatcher(seed, &c.options, c)
+	if err := w.start(ctx, o.StartOffline); err != nil {
 		return nil, fmt.Errorf("kevycache: %w", err)
 	}
 	ctx, c.stop = context.WithCancel(context.Background())
@@ -124,71 +137,71 @@ func Open[V any](ctx context.Context, url string, o Options) (*Cache[V], error) 
 	return c, nil
 }
 
-// Get returns the value of a key, from the cache or from load. Concurrent misses share one load.
-// Errors are not cached. All callers get the same value, so they must not modify it.
-func (c *Cache[V]) Get(ctx context.Context, key string, load Loader[V]) (value V, err error) {
-	if !slices.ContainsFunc(c.options.Prefixes, func(p string) bool { return strings.HasPrefix(key, p) }) {
-		return value, fmt.Errorf("%w: %q", ErrPrefix, key)
+// newCache returns a cache that follows no server yet.
+func newCache[V any](o Options) (*Cache[V], error) {
+	o.Prefixes = slices.Clone(o.Prefixes)
+	o.MaxEntries = cmp.Or(o.MaxEntries, 10_000)
+	o.MaxStaleness = cmp.Or(o.MaxStaleness, time.Second)
+	o.MaxAge = cmp.Or(o.MaxAge, math.MaxInt64)
+	if err := o.check(); err != nil {
+		return nil, err
 	}
-
-	c.mu.Lock()
-	if c.closed {
-		c.mu.Unlock()
-		return value, ErrClosed
-	}
-	if !c.live() {
-		c.stats.Bypasses++
-		c.mu.Unlock()
-		return load(ctx, key)
-	}
-	if value, ok := c.entries.Get(key); ok {
-		c.stats.Hits++
-		c.mu.Unlock()
-		return value, nil
-	}
-
-	// The first miss loads, and the others wait for it.
-	c.stats.Misses++
-	f, shared := c.flights[key]
-	if !shared {
-		f = &flight[V]{done: make(chan struct{}), abandoned: true}
-		c.flights[key] = f
-	}
-	c.mu.Unlock()
-	if shared {
-		return c.await(ctx, key, f, load)
-	}
-	defer c.finish(key, f)
-	f.value, f.err = load(ctx, key)
-	f.abandoned = f.err != nil && ctx.Err() != nil
-	return f.value, f.err
-}
-
-// await returns the result of another caller's load.
-func (c *Cache[V]) await(ctx context.Context, key string, f *flight[V], load Loader[V]) (none V, _ error) {
-	select {
-	case <-ctx.Done():
-		return none, ctx.Err()
-	case <-f.done:
-	}
-	if f.abandoned {
-		return c.Get(ctx, key, load)
-	}
-	return f.value, f.err
-}
-
-// finish stores a loaded value, unless its key has changed meanwhile. That change has found no
-// entry to drop, so the old value would stay for good.
-func (c *Cache[V]) finish(key string, f *flight[V]) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.flights[key] == f {
-		delete(c.flights, key)
-		if f.err == nil && !f.abandoned {
-			c.entries.Add(key, f.value)
+	if o.MaxBytes > 0 {
+		switch any(*new(V)).(type) {
+		case string, []byte, sizer: // sizeOf knows these
+		default:
+			return nil, fmt.Errorf("MaxBytes needs values with a method Size() int, which %v lacks", reflect.TypeFor[V]())
 		}
 	}
-	close(f.done)
+
+	c := &Cache[V]{options: o, flights: map[string][]*flight[V]{}}
+	var err error
+	c.entries, err = simplelru.NewLRU(o.MaxEntries, func(_ string, e entry[V]) { c.stats.Bytes -= e.size })
+	return c, err
+}
+
+type sizer interface{ Size() int }
+
+// sizeOf returns what an entry counts towards MaxBytes.
+func (c *Cache[V]) sizeOf(key string, value V) int {
+	if c.options.MaxBytes == 0 {
+		return 0
+	}
+	size := len(key)
+	switch v := any(value).(type) {
+	case string:
+		size += len(v)
+	case []byte:
+		size += len(v)
+	case sizer:
+		size += max(v.Size(), 0)
+	}
+	return size
+}
+
+// lookup returns a key's value if it may be served. REQUIRES: c.mu is held.
+func (c *Cache[V]) lookup(key string, now time.Time) (none V, ok bool) {
+	if !c.live(now) {
+		return none, false
+	}
+	e, ok := c.entries.Get(key)
+	if ok && now.Sub(e.loaded) >= e.maxAge {
+		c.entries.Remove(key)
+		return none, false
+	}
+	return e.value, ok
+}
+
+// store adds an entry, and drops the least recently used ones to make room. REQUIRES: c.mu is held.
+func (c *Cache[V]) store(key string, e entry[V]) {
+	c.entries.Remove(key)
+	if e.size > c.options.MaxBytes {
+		return
+	}
+	c.entries.Add(key, e)
+	for c.stats.Bytes += e.size; c.stats.Bytes > c.options.MaxBytes; {
+		c.entries.RemoveOldest()
+	}
 }
 
 // Invalidate drops a key. No later Get returns a value whose load began before. Call it after a
@@ -202,12 +215,26 @@ func (c *Cache[V]) Invalidate(key string) {
 	}
 }
 
+// Clear does what Invalidate does, for all keys.
+func (c *Cache[V]) Clear() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.drop()
+	c.stats.Resets++
+}
+
+// drop drops all entries and loads. REQUIRES: c.mu is held.
+func (c *Cache[V]) drop() {
+	c.entries.Purge()
+	clear(c.flights)
+}
+
 // Stats returns the counters.
 func (c *Cache[V]) Stats() Stats {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s := c.stats
-	s.Entries, s.Live = c.entries.Len(), !c.closed && c.live()
+	s.Entries, s.Live = c.entries.Len(), !c.closed && c.live(time.Now())
 	return s
 }
 
@@ -219,20 +246,18 @@ func (c *Cache[V]) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.closed = true
-	c.entries.Purge()
-	clear(c.flights)
+	c.drop()
 	return nil
 }
 
 // live reports whether entries may be served. REQUIRES: c.mu is held.
-func (c *Cache[V]) live() bool { return time.Until(c.liveUntil) > 0 }
+func (c *Cache[V]) live(now time.Time) bool { return now.Before(c.liveUntil) }
 
 // reset implements table.
 func (c *Cache[V]) reset() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.entries.Purge()
-	clear(c.flights)
+	c.drop()
 	c.liveUntil = time.Time{}
 	c.stats.Resets++
 }

@@ -71,7 +71,11 @@ func TestSetup(t *testing.T) {
 	wantRefusal(t, plain, Options{Prefixes: users, MaxStaleness: 1000}, "at least 10ms")
 	wantRefusal(t, plain, Options{Prefixes: users, TLS: trust}, "rediss://")
 	wantRefusal(t, plain+"x", Options{Prefixes: users}, "the URL must be")
+	wantRefusal(t, plain, Options{Prefixes: users, MaxAge: -1}, "MaxAge")
+	wantRefusal(t, plain, Options{Prefixes: users, MaxBytes: -1}, "MaxBytes")
 	wantRefusal(t, secure, Options{Prefixes: users}, "certificate")
+	wantRefusal(t, secure, Options{Prefixes: users, StartOffline: true}, "certificate")
+	wantRefusal(t, "redis://cache:wrong@"+s.Addr, Options{Prefixes: users, StartOffline: true}, "WRONGPASS")
 
 	c := open(t, secure, Options{TLS: trust})
 	wait.For(t, "a hit", func() bool { return get(c, "user:1", "old") == "old" && c.Stats().Hits > 0 })
@@ -80,6 +84,31 @@ func TestSetup(t *testing.T) {
 
 	db.Line("ACL DELUSER cache")
 	wait.Match(t, "the cause", "WRONGPASS", func() string { return fmt.Sprint(c.Stats().Err) })
+}
+
+func TestStartOffline(t *testing.T) {
+	s := proc.ForTest(t)
+	if err := s.Stop(); err != nil {
+		t.Fatal(err)
+	}
+	wantRefusal(t, "redis://"+s.Addr, Options{Prefixes: users}, "refused")
+
+	c := open(t, "redis://"+s.Addr, Options{StartOffline: true})
+	if got := get(c, "user:1", "loaded"); got != "loaded" || c.Stats().Bypasses != 1 || c.Stats().Err == nil {
+		t.Errorf("got %q, with %+v", got, c.Stats())
+	}
+	s.Again(t)
+	wait.For(t, "a hit", func() bool { return get(c, "user:1", "new") == "new" && c.Stats().Hits > 0 })
+}
+
+func TestPauseIsASmallPartOfTheOutage(t *testing.T) {
+	for outage, longest := range map[time.Duration]time.Duration{
+		0: 50 * time.Millisecond, 4 * time.Second: 200 * time.Millisecond, time.Hour: time.Second,
+	} {
+		if pause := pauseAfter(outage); pause < longest/2 || pause > longest {
+			t.Errorf("the pause after %v is %v", outage, pause)
+		}
+	}
 }
 
 func TestNotKevy(t *testing.T) {
@@ -95,7 +124,7 @@ func TestSharedLoad(t *testing.T) {
 		second, later string
 	}{
 		"user:loaded":      {func(func()) error { return nil }, "first", "first"},
-		"user:failed":      {func(func()) error { return errors.New("no") }, "no", "later"},
+		"user:failed":      {func(func()) error { return errors.New("no") }, "second", "second"},
 		"user:invalidated": {func(func()) error { c.Invalidate("user:invalidated"); return nil }, "first", "later"},
 		"user:cancelled":   {func(cancel func()) error { cancel(); return context.Canceled }, "second", "second"},
 		"user:panicked":    {func(func()) error { panic("loader") }, "second", "second"},

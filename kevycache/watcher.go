@@ -3,6 +3,7 @@ package kevycache
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -25,10 +26,18 @@ type table interface {
 	// confirm says that all writes that were acknowledged before a time have been applied.
 	confirm(asOf time.Time)
 	fail(err error)
+	Stats() Stats
 }
 
 // alone is the name of the only group outside a cluster.
 const alone = ""
+
+// A cache that is not live gives up its entries when it has read this many events to save them. A
+// load costs a round trip, which is about as much as eventsPerLoad events.
+const (
+	leastBacklog  = 50_000
+	eventsPerLoad = 20
+)
 
 // watcher applies the feeds of all groups to a table. docs/guides/cache.md has its rules, which the
 // libraries in clients/ follow too.
@@ -42,6 +51,7 @@ type watcher struct {
 	conns     map[string]*conn  // by group; empty while disconnected
 	positions map[string]string // by group; they outlive the connections
 	settled   bool              // all groups have caught up once since their first positions
+	backlog   int               // events that were read since the cache was last live
 }
 
 func newWatcher(seed server, o *Options, t table) *watcher {
@@ -54,7 +64,7 @@ func newWatcher(seed server, o *Options, t table) *watcher {
 }
 
 // start makes the first round. It returns only errors that point at a wrong setup.
-func (w *watcher) start(ctx context.Context) error {
+func (w *watcher) start(ctx context.Context, offline bool) error {
 	_, err := w.round(ctx)
 	if err == nil {
 		return nil
@@ -62,7 +72,9 @@ func (w *watcher) start(ctx context.Context) error {
 	w.disconnect()
 	w.table.fail(err)
 
-	wrong := len(w.nodes) == 0 || ctx.Err() != nil
+	_, distrusted := errors.AsType[*tls.CertificateVerificationError](err)
+	unreachable := len(w.nodes) == 0 || ctx.Err() != nil
+	wrong := (unreachable && !offline) || distrusted || errors.Is(ctx.Err(), context.Canceled)
 	if refusal, ok := errors.AsType[client.Error](err); ok {
 		wrong = !temporary.MatchString(string(refusal))
 	}
@@ -76,8 +88,7 @@ func (w *watcher) start(ctx context.Context) error {
 // write would wake all caches on top of that.
 func (w *watcher) run(ctx context.Context) {
 	defer w.disconnect()
-	pauses := retry.Backoff{Longest: time.Second}
-	for {
+	for worked := time.Now(); ; {
 		began := time.Now()
 		switch caughtUp, err := w.round(ctx); {
 		case ctx.Err() != nil:
@@ -85,12 +96,19 @@ func (w *watcher) run(ctx context.Context) {
 		case err != nil:
 			w.disconnect()
 			w.table.fail(err)
-			_ = pauses.Wait(ctx)
+			_ = retry.Sleep(ctx, pauseAfter(time.Since(worked)))
 		case caughtUp:
-			pauses.Reset()
+			worked = time.Now()
 			_ = retry.Sleep(ctx, min(w.limit/2, time.Second)-time.Since(began))
 		}
 	}
+}
+
+// pauseAfter returns the pause before the next attempt to connect. Readers go to the server
+// meanwhile, so it is a small part of the outage. Its jitter keeps caches from returning together.
+func pauseAfter(outage time.Duration) time.Duration {
+	pause := min(max(outage/20, 50*time.Millisecond), time.Second)
+	return pause - rand.N(pause/2)
 }
 
 // round reads each group's feed once.
@@ -112,6 +130,7 @@ func (w *watcher) round(ctx context.Context) (caughtUp bool, err error) {
 			return false, err
 		}
 		w.positions[group] = r.at(0).text()
+		w.backlog += r.at(1).len()
 
 		switch status := r.at(2).text(); {
 		case status == "behind":
@@ -122,11 +141,23 @@ func (w *watcher) round(ctx context.Context) (caughtUp bool, err error) {
 			return false, fmt.Errorf("%s lacks changes of its primary", c.addr)
 		}
 	}
-	if caughtUp {
-		w.settled = true
-		w.table.confirm(asked)
+	if !caughtUp {
+		return false, w.checkBacklog()
 	}
-	return caughtUp, nil
+	w.settled, w.backlog = true, 0
+	w.table.confirm(asked)
+	return true, nil
+}
+
+// checkBacklog starts over if catching up costs more than loading the entries again.
+func (w *watcher) checkBacklog() error {
+	switch s := w.table.Stats(); {
+	case s.Live:
+		w.backlog = 0
+	case w.backlog > leastBacklog+eventsPerLoad*s.Entries:
+		return w.startOver("the cache is too far behind the feed")
+	}
+	return nil
 }
 
 func (w *watcher) follow(ctx context.Context, c *conn, position string) (reply, error) {
@@ -169,6 +200,7 @@ func markerOf(event reply) (m slot.Marker) {
 func (w *watcher) startOver(why string) error {
 	w.table.reset()
 	w.positions, w.settled = nil, false
+	w.backlog = 0
 	return errors.New(why)
 }
 

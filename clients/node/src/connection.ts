@@ -1,6 +1,6 @@
 // What the cache and follow share: connections, their errors, and prefixes.
-import { setTimeout } from 'node:timers/promises';
-import { Redis, type RedisOptions } from 'ioredis';
+import { setTimeout as delay } from 'node:timers/promises';
+import Redis, { type RedisOptions } from 'ioredis';
 
 /** How long a server may be silent, in ms, beyond the time that a request asks it to wait. */
 const PATIENCE = 3000;
@@ -20,8 +20,17 @@ export interface ServerOptions {
 /** An error that points at a wrong setup, so that trying again is no use. */
 export class Refusal extends Error {}
 
-/** Returns the options of a connection that neither retries nor queues, and whose requests wait for `block` ms. */
-export function settings(url: string, { redis = {} }: ServerOptions, block: number): RedisOptions {
+/** Warns of options that would be ignored, such as a misspelled one, or `db` outside of `redis`. */
+export function warnOfUnknown(options: ServerOptions, own: string[]): void {
+  const known = [...own, 'redis', 'onError'];
+  for (const name of Object.keys(options).filter((name) => !known.includes(name))) {
+    const detail = `The options are ${known.join(', ')}. Those of ioredis belong into redis.`;
+    process.emitWarning(`kevy ignores the unknown option ${name}`, { code: 'KEVY_UNKNOWN_OPTION', detail });
+  }
+}
+
+/** Returns the options of a connection that neither retries nor queues. */
+export function settings(url: string, { redis = {} }: ServerOptions): RedisOptions {
   // ioredis would take an unset variable for localhost.
   if (!url) throw new TypeError('the URL is missing');
   const { options } = new Redis(url, { ...redis, lazyConnect: true });
@@ -36,7 +45,7 @@ export function settings(url: string, { redis = {} }: ServerOptions, block: numb
     disableClientInfo: true,
     disconnectTimeout: 0,
     connectTimeout: PATIENCE,
-    socketTimeout: PATIENCE + block,
+    socketTimeout: undefined,
   };
 }
 
@@ -46,10 +55,13 @@ export class Connection {
   reached = false;
   readonly #redis: Redis;
   #cause?: Error;
+  /** Ends a request whose server is silent. ioredis has its `socketTimeout` only from 5.4 on. */
+  #silence?: NodeJS.Timeout;
 
   constructor(options: RedisOptions) {
     // A command only learns that the connection is closed. The cause comes as an event.
     this.#redis = new Redis({ ...options, replyMapping: 'legacy' }).on('error', (error) => (this.#cause ??= error));
+    this.#redis.on('connect', () => this.#redis.stream.on('data', () => this.#silence?.refresh()));
   }
 
   async open(name: string): Promise<void> {
@@ -64,7 +76,8 @@ export class Connection {
 
   async follow(from: string, options: string[], block = 0) {
     const args = [from, 'WITHSTATUS', 'COUNT', '4096', ...options, ...(block ? ['BLOCK', `${block}`] : [])];
-    const [position, events, status] = await this.ask<[Buffer, unknown[][], Buffer]>('FEED.FOLLOW', ...args);
+    const reply = this.#redis.callBuffer('FEED.FOLLOW', ...args) as Promise<[Buffer, unknown[][], Buffer]>;
+    const [position, events, status] = await this.#explained(reply, block);
     return { position: String(position), events: events.map(fields), status: String(status) as Status };
   }
 
@@ -72,7 +85,12 @@ export class Connection {
     this.#redis.disconnect();
   }
 
-  async #explained<T>(reply: Promise<T>): Promise<T> {
+  async #explained<T>(reply: Promise<T>, block = 0): Promise<T> {
+    this.#silence = setTimeout(() => {
+      this.#cause ??= new Error(`timeout: the server has been silent for ${PATIENCE + block} ms`);
+      this.close();
+    }, PATIENCE + block);
+
     try {
       const value = await reply;
       if (this.#cause) throw this.#cause; // after a refused SELECT, ioredis goes on in database 0
@@ -85,6 +103,9 @@ export class Connection {
       if (message.startsWith('ERR unknown command')) message = `the server is not kevy: ${message}`;
       if (message === 'ERR syntax error') message = `this kevy is too old, or a flag is wrong: ${message}`;
       throw TEMPORARY.test(message) ? new Error(message) : new Refusal(message); // the cause has AUTH's arguments
+    } finally {
+      clearTimeout(this.#silence);
+      this.#silence = undefined;
     }
   }
 }
@@ -104,12 +125,16 @@ export function checkPrefixes(prefix: string | readonly string[] = []): string[]
   return prefixes;
 }
 
-/** Returns the pause after so many failures in a row, with jitter so that clients don't return together. */
-export function backoff(failures: number): number {
-  return Math.min(25 * 2 ** failures, 1000) * (1 - Math.random() / 2);
+/**
+ * Returns the pause before the next attempt to connect, after a server has last worked at this time. A
+ * cache's readers go to the server meanwhile, so it is a small part of the outage. Its jitter keeps
+ * clients from returning together.
+ */
+export function pauseSince(worked: number): number {
+  return Math.min(Math.max((performance.now() - worked) / 20, 50), 1000) * (1 - Math.random() / 2);
 }
 
 /** Waits until the time is over or the signal is aborted. */
 export async function sleep(ms: number, signal?: AbortSignal): Promise<void> {
-  if (ms > 0) await setTimeout(ms, undefined, { signal }).catch(() => {});
+  if (ms > 0) await delay(ms, undefined, { signal }).catch(() => {});
 }

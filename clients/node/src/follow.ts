@@ -1,5 +1,5 @@
 // The change feed as an iterator.
-import { backoff, checkPrefixes, Connection, Refusal, settings, sleep } from './connection';
+import { checkPrefixes, Connection, pauseSince, Refusal, settings, sleep, warnOfUnknown } from './connection';
 import type { ServerOptions, Status } from './connection';
 
 const BLOCK = 2000;
@@ -52,12 +52,14 @@ function decode(value: unknown): unknown {
 /** Does what `follow` does, for keys and values that are not UTF-8. */
 export async function* followBuffer(url: string, options: FollowOptions = {}): AsyncGenerator<Batch<Buffer>, void> {
   const { prefix = '', flags = [], signal, onError } = options;
+  warnOfUnknown(options, ['prefix', 'position', 'flags', 'signal']);
   const words = [...flags, ...checkPrefixes(prefix).flatMap((p) => ['PREFIX', p])];
-  const server = settings(url, options, BLOCK);
+  const server = settings(url, options);
   let position = options.position || '$';
   let status: Status | undefined;
+  let worked = performance.now();
 
-  for (let failures = 0, reached = false; !signal?.aborted; await sleep(backoff(++failures), signal)) {
+  for (let reached = false; !signal?.aborted; await sleep(pauseSince(worked), signal)) {
     const connection = new Connection(server);
     const close = () => connection.close();
     signal?.addEventListener('abort', close);
@@ -69,7 +71,7 @@ export async function* followBuffer(url: string, options: FollowOptions = {}): A
       for (;;) {
         // The first request does not wait: a second "$" after a lost connection would skip changes.
         const batch = await connection.follow(position, words, status ? BLOCK : 0);
-        failures = 0;
+        worked = performance.now();
         if (batch.events.length === 0 && batch.position === position && batch.status === status) continue;
         ({ position, status } = batch);
         for (const event of batch.events) {

@@ -1,9 +1,17 @@
 // Applies the feeds of all groups to a table, by the rules in docs/guides/cache.md.
 import type { RedisOptions } from 'ioredis';
-import { backoff, Connection, Refusal, settings, sleep, type ServerOptions } from './connection';
+import { Connection, pauseSince, Refusal, settings, sleep, type ServerOptions } from './connection';
 import type { Table } from './table';
 
 const SLOTS = 16384;
+
+// A cache that is not live gives up its entries when it has read this many events to save them.
+// A load costs a round trip, which is about as much as EVENTS_PER_LOAD events.
+const LEAST_BACKLOG = 50_000;
+const EVENTS_PER_LOAD = 20;
+
+/** The codes with which Node refuses a server's certificate, such as DEPTH_ZERO_SELF_SIGNED_CERT. */
+const DISTRUSTED = /CERT|UNABLE_TO_VERIFY/;
 
 /** Stands in for the marker of a server outside a cluster. */
 const ALONE = { group: '', owned: `0-${SLOTS - 1}` };
@@ -43,22 +51,25 @@ export class Watcher {
   #positions = new Map<string, string>();
   /** All groups have caught up once since their first positions. */
   #settled = false;
+  /** Events that were read since the cache was last live. */
+  #backlog = 0;
 
   constructor(url: string, server: ServerOptions, prefixes: string[], table: Table) {
     this.#table = table;
-    this.#seed = settings(url, server, 0);
+    this.#seed = settings(url, server);
     this.#options = ['KEYSONLY', 'NOMOVES', 'WITHMARKERS', ...prefixes.flatMap((prefix) => ['PREFIX', prefix])];
     this.#onError = server.onError;
   }
 
   /** Makes the first round, and rejects with an error that points at a wrong setup. */
-  async start(): Promise<void> {
+  async start(offline: boolean): Promise<void> {
     try {
       await this.#round();
     } catch (error) {
       const reached = this.#opened.some((connection) => connection.reached);
       this.#disconnect();
-      if (error instanceof Refusal || !reached) throw error;
+      const distrusted = DISTRUSTED.test((error as NodeJS.ErrnoException).code ?? '');
+      if (error instanceof Refusal || distrusted || !(reached || offline)) throw error;
       this.#table.error = error as Error;
     }
     this.#running = this.#run();
@@ -73,20 +84,29 @@ export class Watcher {
   async #run(): Promise<void> {
     // The limit needs regular requests anyway. With BLOCK, each write would wake all caches on top of that.
     const { signal } = this.#stopping;
-    for (let failures = 0; !signal.aborted; ) {
+    for (let worked = performance.now(); !signal.aborted; ) {
       const began = performance.now();
       try {
         if (await this.#round()) {
-          failures = 0;
-          await sleep(began + Math.min(this.#table.limit / 2, 1000) - performance.now(), signal);
+          worked = performance.now();
+          await sleep(began + Math.min(this.#table.limits.maxStalenessMs / 2, 1000) - worked, signal);
         }
       } catch (error) {
         if (signal.aborted) return;
         this.#disconnect();
-        this.#table.error = error as Error;
-        this.#onError?.(error as Error);
-        await sleep(backoff(++failures), signal);
+        this.#report(error as Error);
+        await sleep(pauseSince(worked), signal);
       }
+    }
+  }
+
+  #report(error: Error): void {
+    this.#table.error = error;
+    try {
+      this.#onError?.(error);
+    } catch (thrown) {
+      // Nobody would restart the watcher.
+      process.emitWarning(`kevy's onError has thrown: ${String(thrown)}`, { code: 'KEVY_ON_ERROR' });
     }
   }
 
@@ -101,6 +121,7 @@ export class Watcher {
       const { position, events, status } = await connection.follow(this.#positions.get(group)!, this.#options);
       for (const event of events) this.#apply(event);
       this.#positions.set(group, position);
+      this.#backlog += events.length;
 
       if (status === 'behind') caughtUp = false;
       else if (status !== 'primary' && connection.cluster) throw new Error(`the group ${group} has another primary`);
@@ -108,9 +129,21 @@ export class Watcher {
     }
     if (caughtUp) {
       this.#settled = true;
+      this.#backlog = 0;
       this.#table.confirm(asked);
+    } else {
+      this.#checkBacklog();
     }
     return caughtUp;
+  }
+
+  /** Starts over if catching up costs more than loading the entries again. */
+  #checkBacklog(): void {
+    const { live, entries } = this.#table.stats();
+    if (live) this.#backlog = 0;
+    if (this.#backlog > LEAST_BACKLOG + EVENTS_PER_LOAD * entries) {
+      this.#startOver('the cache is too far behind the feed');
+    }
   }
 
   #apply(event: Record<string, unknown>): void {
@@ -137,6 +170,7 @@ export class Watcher {
     this.#table.reset();
     this.#positions.clear();
     this.#settled = false;
+    this.#backlog = 0;
     throw new Error(why);
   }
 

@@ -5,8 +5,10 @@
 // loads and writes:
 //
 //	judge                driver
-//	get ID KEY           load ID -       if the cache calls the loader
-//	loaded ID VALUE                      the value "error" makes the load fail
-//	                     done ID VALUE
+//	get ID KEY           load ID KEY     if the cache calls the loader
+//	many ID KEYS         load ID KEYS    keys and values are joined by commas
+//	loaded ID VALUES                     the value "error" makes the load fail
+//	                     done ID VALUES
 //	invalidate ID KEY    done ID -
+//	fork ID -            done ID -       only under gevent; the child lives for a second
 package cache

@@ -11,9 +11,12 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
-var drivers = []string{"./driver", "node driver.mjs", "python3 driver.py threads", "python3 driver.py asyncio"}
+var drivers = []string{
+	"./driver", "node driver.mjs", "python3 driver.py threads", "python3 driver.py asyncio", "python3 driver.py gevent",
+}
 
 // driver is a process with a cache.
 type driver struct {
@@ -49,6 +52,7 @@ func startDriver(t *testing.T, host proc.Host, dir, command, url string) *driver
 		}
 	}()
 	t.Cleanup(func() {
+		_ = in.Close() // a driver's forked child ends with its input
 		stop()
 		_ = cmd.Wait()
 		t.Logf("%s: %d reads, %d hits", d.name, d.reads.Load(), d.hits.Load())
@@ -59,8 +63,8 @@ func startDriver(t *testing.T, host proc.Host, dir, command, url string) *driver
 	return d
 }
 
-// call runs get or invalidate, and returns the result.
-func (d *driver) call(verb, key string, load func() string) string {
+// call runs a verb, and returns the result.
+func (d *driver) call(verb, key string, load func(keys string) string) string {
 	id, lines := fmt.Sprint(d.lastID.Add(1)), make(chan []string, 1)
 	d.pending.Store(id, lines)
 	defer d.pending.Delete(id)
@@ -73,7 +77,31 @@ func (d *driver) call(verb, key string, load func() string) string {
 			if words[0] == "done" {
 				return words[2]
 			}
-			fmt.Fprintln(d.in, "loaded", id, load())
+			fmt.Fprintln(d.in, "loaded", id, load(words[2]))
+		}
+	}
+}
+
+// await reads a key until the result, such as "hit first" or "load second", matches want.
+func (d *driver) await(t *testing.T, loaded, want string) {
+	t.Helper()
+	wait.Match(t, d.name, want, func() string {
+		how := "hit "
+		got := d.call("get", "user:1", func(string) string { how = "load "; return loaded })
+		return how + got
+	})
+}
+
+// startDrivers starts all drivers, and returns await for all of them.
+func startDrivers(t *testing.T, addr string) (await func(loaded, want string)) {
+	var all []*driver
+	for _, command := range drivers {
+		all = append(all, startDriver(t, proc.Loopback, app, command, "redis://"+addr))
+	}
+	return func(loaded, want string) {
+		t.Helper()
+		for _, d := range all {
+			d.await(t, loaded, want)
 		}
 	}
 }

@@ -62,24 +62,33 @@ func TestReplicaWithoutItsPrimary(t *testing.T) {
 	install(t)
 	primary, replica := proc.ForTest(t), proc.ForTest(t)
 	wire.Redial(t, replica.Dial).Linef("REPLICAOF 127.0.0.1 %d", primary.Port)
-	var all []*driver
-	for _, command := range drivers {
-		all = append(all, startDriver(t, proc.Loopback, app, command, "redis://"+replica.Addr))
-	}
-	await := func(loaded, want string) {
-		for _, d := range all {
-			wait.Match(t, d.name, want, func() string {
-				how := "hit "
-				got := d.call("get", "user:1", func() string { how = "load "; return loaded })
-				return how + got
-			})
-		}
-	}
+	await := startDrivers(t, replica.Addr)
 	await("first", "hit first")
 	must(t, primary.Stop())
 	await("second", "load second")
 	primary.Again(t)
 	await("third", "hit first")
+}
+
+// TestLongBacklog checks that a cache gives up its one entry, and does not read all events for it.
+func TestLongBacklog(t *testing.T) {
+	install(t)
+	s := proc.ForTest(t)
+	link, db := far.New(t, s.Addr, far.Link{}), wire.Redial(t, s.Dial)
+	await := startDrivers(t, link.Addr)
+	await("first", "hit first")
+	link.Freeze()
+	await("second", "load second")
+
+	write := []string{"MSET"}
+	for i := range 1000 {
+		write = append(write, fmt.Sprint("user:other:", i), "")
+	}
+	for range 100 {
+		db.Do(write...)
+	}
+	link.Thaw()
+	await("third", "hit third")
 }
 
 // network returns hosts. The last one is for the drivers.
@@ -175,32 +184,34 @@ func TestCluster(t *testing.T) {
 // TestJudgeConvicts takes a guard out of each library.
 func TestJudgeConvicts(t *testing.T) {
 	install(t)
-	files := [3]string{"cache.go", "node_modules/kevy/dist/table.js", "kevy/_table.py"}
-	for name, guards := range map[string][3][2]string{
+	type guard struct{ file, text, without string }
+	const node, python = "node_modules/kevy/dist/table.js", "kevycache/_table.py"
+	for name, guards := range map[string][3]guard{
 		"change during a load": {
-			{"c.flights[key] == f", "true"},
-			{"this.#flights.get(key) !== flight", "false"},
-			{"self._flights.get(key) is flight", "True"},
+			{"read.go", "slices.Contains(flights, f)", "true"},
+			{node, "flights.includes(flight)", "true"},
+			{python, "unchanged and entry", "entry"},
 		},
 		"time limit": {
-			{"time.Until(c.liveUntil) > 0", "true"},
-			{"performance.now() < this.#liveUntil", "true"},
-			{"time.monotonic() < self._live_until", "True"},
+			{"cache.go", "now.Before(c.liveUntil)", "true"},
+			{node, "now < this.#liveUntil", "true"},
+			{python, "now < self._live_until", "True"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir := t.TempDir()
-			run(t, dir, `cp -r "$APP"/{driver.*,node_modules,venv/lib/*/site-packages/kevy} "$ROOT/kevycache/cache.go" .`)
-			for i, guard := range guards {
-				path := filepath.Join(dir, files[i])
+			dir, goFile := t.TempDir(), "FILE="+guards[0].file
+			run(t, dir, `cp -r "$APP"/{driver.*,node_modules,venv/lib/*/site-packages/kevycache} "$ROOT/kevycache/$FILE" .`,
+				goFile)
+			for _, g := range guards {
+				path := filepath.Join(dir, g.file)
 				text, err := os.ReadFile(path)
-				if err != nil || strings.Count(string(text), guard[0]) != 1 {
-					t.Fatalf("%s must have %q once: %v", path, guard[0], err)
+				if err != nil || strings.Count(string(text), g.text) != 1 {
+					t.Fatalf("%s must have %q once: %v", path, g.text, err)
 				}
-				must(t, os.WriteFile(path, []byte(strings.Replace(string(text), guard[0], guard[1], 1)), 0o600))
+				must(t, os.WriteFile(path, []byte(strings.Replace(string(text), g.text, g.without, 1)), 0o600))
 			}
-			run(t, dir, `printf '{"Replace": {"%s": "%s"}}' "$ROOT/kevycache/cache.go" "$PWD/cache.go" >overlay
-				go -C "$ROOT" build -overlay "$PWD/overlay" -o "$PWD/driver" ./test/e2e/cache/testdata/driver`)
+			run(t, dir, `printf '{"Replace": {"%s": "%s"}}' "$ROOT/kevycache/$FILE" "$PWD/$FILE" >overlay
+				go -C "$ROOT" build -overlay "$PWD/overlay" -o "$PWD/driver" ./test/e2e/cache/testdata/driver`, goFile)
 
 			s := proc.ForTest(t)
 			link := far.New(t, s.Addr, far.Link{})

@@ -3,8 +3,6 @@ package cache
 import (
 	"cmp"
 	"context"
-	"encoding/json"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -75,13 +73,19 @@ func blocks(t *testing.T, page, language string) (code []string) {
 
 const guide = "docs/guides/cache.md"
 
+// environment returns the programs' folder of a Python environment that a step of .ci/run installs.
+func environment(t *testing.T, name, step string) string {
+	bin := filepath.Join(cmp.Or(os.Getenv("TESTKIT_PEERS"), "/opt/peers"), name, "bin")
+	if _, err := os.Stat(bin); err != nil && os.Getenv("CI") == "" {
+		t.Skipf("STEPS=%s bash .ci/run installs Python's packages", step)
+	}
+	return bin
+}
+
 // install fills app with the guide's commands, and removes the sources afterwards.
 func install(t *testing.T) {
 	tier.Long(t)
-	python := filepath.Join(cmp.Or(os.Getenv("TESTKIT_PEERS"), "/opt/peers"), "mypy/bin/python3")
-	if _, err := os.Stat(python); err != nil && os.Getenv("CI") == "" {
-		t.Skip("STEPS=libraries bash .ci/run installs Python's packages")
-	}
+	python := environment(t, "pytest", "libraries") + "/python3"
 	installing.Do(func() {
 		var err error
 		app, err = os.MkdirTemp("", "kevy-cache-") //nolint:usetesting // it outlives the first test
@@ -90,7 +94,7 @@ func install(t *testing.T) {
 			mkdir kevy; echo {} >package.json
 			tar -C "$ROOT" -c --exclude node_modules --exclude dist --exclude build clients | tar -C kevy -x
 			`+strings.Join(blocks(t, guide, "sh"), "")+`
-			cp kevy/clients/*/test*/*.* "$ROOT"/test/e2e/cache/testdata/driver.* .
+			cp "$ROOT"/test/e2e/cache/testdata/driver.* .
 			rm -r kevy
 			go -C "$ROOT" build -o "$APP/driver" ./test/e2e/cache/testdata/driver`, "PYTHON="+python)
 		installed = true
@@ -129,14 +133,20 @@ func TestShardWorker(t *testing.T) {
 	wait.Match(t, "the changes", "(?s)Ada.*FLUSHALL.*Grace", out.String)
 }
 
+// programs run the code in the variable CODE, by its language.
+var programs = map[string]string{"python": `python3 -uc "$CODE"`, "js": `node --input-type=module -e "$CODE"`}
+
 func runExamples(t *testing.T, c wire.Client, addr string) {
-	c.Do("SET", "user:1", "Ada")
-	programs := map[string]string{"python": `python3 -uc "$CODE"`, "js": `node --input-type=module -e "$CODE"`}
+	c.Do("MSET", "user:1", "Ada", "user:2", "7")
 	code := func(page, language string) string {
 		return "CODE=" + strings.ReplaceAll(blocks(t, page, language)[0], "127.0.0.1:6379", addr)
 	}
-	for _, example := range [][2]string{{guide, "python"}, {guide, "js"}, {"README.md", "python"}} {
-		if got := run(t, app, programs[example[1]], code(example[0], example[1])); got != "Ada\n" {
+	for _, example := range []struct{ page, language, want string }{
+		{guide, "python", "Ada\n['Ada', '7']\n"},
+		{guide, "js", "Ada\n[ 'Ada', '7' ]\n"},
+		{"README.md", "python", "Ada\n"},
+	} {
+		if got := run(t, app, programs[example.language], code(example.page, example.language)); got != example.want {
 			t.Errorf("%v prints %q", example, got)
 		}
 	}
@@ -150,35 +160,6 @@ func runExamples(t *testing.T, c wire.Client, addr string) {
 		wait.Match(t, "follow in "+language, "change.*user:2", func() string {
 			c.Do("INCR", "user:2")
 			return out.String()
-		})
-	}
-}
-
-// TestOwnTests runs the tests in clients/ on the installed packages.
-func TestOwnTests(t *testing.T) {
-	install(t)
-	cluster, redis := proc.ForTest(t, "--cluster-enabled", "yes"), proc.RedisForTest(t)
-	cert, key := proc.Certificate(t)
-	for language, command := range map[string]string{"python": "python3 -m unittest", "node": "node kevy.test.mjs"} {
-		t.Run(language, func(t *testing.T) {
-			_, tlsPort := proc.KevyAndPort(t)
-			_, closedPort := proc.KevyAndPort(t)
-			s := proc.ForTest(t, "--tls-port", fmt.Sprint(tlsPort), "--tls-cert-file", cert, "--tls-key-file", key,
-				"--tls-auth-clients", "no")
-			wire.Redial(t, s.Dial).Lines("ACL SETUSER cache on >p@ss ~user:* +feed.follow +select",
-				"ACL SETUSER other on >pass ~order:* +feed.follow", "CONFIG SET requirepass secret")
-			refusals, err := json.Marshal(map[string]string{
-				"redis://" + s.Addr:                          "auth",
-				"redis://cache:wrong@" + s.Addr:              "password",
-				"redis://other:pass@" + s.Addr:               "permissions",
-				"redis://:secret@" + s.Addr + "/9999":        "out of range",
-				"redis://" + redis.Addr:                      "not kevy",
-				fmt.Sprint("redis://127.0.0.1:", closedPort): "refused",
-				fmt.Sprint("rediss://127.0.0.1:", tlsPort):   "certificate",
-			})
-			must(t, err)
-			run(t, app, command, "URL=redis://:secret@"+s.Addr+"/3", "CLUSTER_URL=redis://"+cluster.Addr, "CA_FILE="+cert,
-				fmt.Sprintf("TLS_URL=rediss://cache:p%%40ss@127.0.0.1:%d/3", tlsPort), "REFUSALS="+string(refusals))
 		})
 	}
 }

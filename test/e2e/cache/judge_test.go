@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -27,6 +28,9 @@ const (
 )
 
 var random = rounds.Register("cache", "faults of each setup")
+
+// padding makes a value large. The judge notes values without it.
+var padding = strings.Repeat(" ", 200_000)
 
 func busyKey(i int) string  { return fmt.Sprint("user:", i) }
 func quietKey(i int) string { return fmt.Sprint("user:quiet:", i) }
@@ -106,6 +110,11 @@ func newJudge(t *testing.T, host proc.Host, dir, addr string, nodes ...dialer) *
 			repeat(10*time.Millisecond, func(r *rand.Rand) { j.readAny(d, r) })
 		}
 	}
+	for _, d := range j.drivers {
+		if strings.HasSuffix(d.name, "gevent") {
+			repeat(2*time.Second, func(*rand.Rand) { d.call("fork", "-", nil) })
+		}
+	}
 	return j
 }
 
@@ -116,7 +125,7 @@ func (j *judge) do(args ...string) (a access, ok bool) {
 		i, began := (first+n)%len(j.nodes), time.Now()
 		if reply, err := j.nodes[i].do(args...); err == nil {
 			j.lucky.Store(int64(i))
-			return access{args[1], reply.Text(), began, time.Now()}, true
+			return access{args[1], strings.Clone(strings.TrimSpace(reply.Text())), began, time.Now()}, true
 		}
 	}
 	return a, false
@@ -152,6 +161,8 @@ func (j *judge) writeAny(r *rand.Rand) {
 		j.write("", "DEL", key)
 	case n < 50: // an expiry has no acknowledgement, so settle checks it
 		j.write(value, "SET", key, value, "PX", "300")
+	case n < 58:
+		j.write(value, "SET", key, value+padding)
 	default:
 		j.write(value, "SET", key, value)
 	}
@@ -164,8 +175,13 @@ func (j *judge) readAny(d *driver, r *rand.Rand) {
 		d.invalidated.Store(key, began)
 	}
 
+	keys := []string{key}
+	for r.IntN(4) == 0 {
+		keys = append(keys, busyKey(r.IntN(busyKeys)))
+	}
+
 	// Some loads are overtaken by a write and its event.
-	j.read(d, key, func() {
+	j.read(d, keys, func(key string) {
 		if r.IntN(16) == 0 && j.writing.TryRLock() {
 			value := fmt.Sprint(r.Uint64())
 			j.write(value, "SET", key, value)
@@ -175,27 +191,25 @@ func (j *judge) readAny(d *driver, r *rand.Rand) {
 	})
 }
 
-// read gets a key from a cache, and checks the result. meanwhile runs before a load returns.
-func (j *judge) read(d *driver, key string, meanwhile func()) (got access, hit bool) {
-	invalidated, _ := d.invalidated.Load(key)
+// read gets keys from a cache, and checks the results. It returns the load of the last key.
+// meanwhile runs before a load returns, with its first key.
+func (j *judge) read(d *driver, keys []string, meanwhile func(key string)) (got access, hit bool) {
+	invalidated := make([]time.Time, len(keys))
+	for i, key := range keys {
+		since, _ := d.invalidated.Load(key)
+		invalidated[i], _ = since.(time.Time)
+	}
+	verb := "get"
+	if len(keys) > 1 {
+		verb = "many"
+	}
+
 	began, hit := time.Now(), true
-	result := d.call("get", key, func() string {
+	result := d.call(verb, strings.Join(keys, ","), func(missing string) string {
 		hit = false
-		a, ok := j.fetch(key)
-		if !ok {
-			return "error"
-		}
-		meanwhile()
-		j.mu.Lock()
-		defer j.mu.Unlock()
-		j.loads = append(j.loads, a)
-		return strconv.Itoa(len(j.loads) - 1)
+		return j.load(strings.Split(missing, ","), meanwhile)
 	})
-	n, err := strconv.Atoi(result)
-	if err != nil {
-		if result != "error" {
-			d.convict("%s gives %q", key, result)
-		}
+	if result == "error" {
 		return got, false
 	}
 	d.reads.Add(1)
@@ -205,9 +219,40 @@ func (j *judge) read(d *driver, key string, meanwhile func()) (got access, hit b
 
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	got = j.loads[n]
-	if since, _ := invalidated.(time.Time); got.key != key || got.began.Before(since) {
-		d.convict("%s, invalidated at %v, has the load %v", key, since, got)
+	numbers := strings.Split(result, ",")
+	for i, number := range numbers {
+		n, err := strconv.Atoi(number)
+		if err != nil || len(numbers) != len(keys) {
+			d.convict("%s gives %q", keys, result)
+			return got, false
+		}
+		got = j.loads[n]
+		j.check(d, keys[i], got, began, invalidated[i])
+	}
+	return got, hit
+}
+
+// load is the loader of all caches. It returns the numbers of its loads.
+func (j *judge) load(keys []string, meanwhile func(key string)) string {
+	var numbers []string
+	for _, key := range keys {
+		a, ok := j.fetch(key)
+		if !ok {
+			return "error"
+		}
+		j.mu.Lock()
+		numbers = append(numbers, strconv.Itoa(len(j.loads)))
+		j.loads = append(j.loads, a)
+		j.mu.Unlock()
+	}
+	meanwhile(keys[0])
+	return strings.Join(numbers, ",")
+}
+
+// check convicts a driver whose read has got a load that is too old. REQUIRES: j.mu is held.
+func (j *judge) check(d *driver, key string, got access, began, invalidated time.Time) {
+	if got.key != key || got.began.Before(invalidated) {
+		d.convict("%s, invalidated at %v, has the load %v", key, invalidated, got)
 	}
 	for _, w := range slices.Backward(j.writes[key]) {
 		if w.ended.Before(got.ended) {
@@ -217,7 +262,6 @@ func (j *judge) read(d *driver, key string, meanwhile func()) (got access, hit b
 			d.convict("%s is stale: it has %q, and got %q %v before the read", key, got.value, w.value, age)
 		}
 	}
-	return got, hit
 }
 
 // settle waits until each key is a hit with the server's value, and returns the quiet keys' loads.
@@ -230,9 +274,9 @@ func (j *judge) settle(after string) (quiet []access) {
 			if v := d.violation.Load(); v != nil {
 				j.t.Fatalf("after %s: %s", after, *v)
 			}
-			j.read(d, key, func() {})
+			j.read(d, []string{key}, func(string) {})
 			var hit bool
-			got, hit = j.read(d, key, func() {})
+			got, hit = j.read(d, []string{key}, func(string) {})
 			if want, ok := j.fetch(key); !ok || !hit || got.value != want.value {
 				return fmt.Sprintf("%s: %s has %q (hit: %v), the server %q (%v)", d.name, key, got.value, hit, want.value, ok)
 			}

@@ -1,6 +1,7 @@
 """Applies the feeds of all groups to a table, by the rules in docs/guides/cache.md."""
 
 import json
+import os
 import random
 import threading
 import time
@@ -8,11 +9,16 @@ from typing import Any, NoReturn
 
 import redis
 
-from ._connection import Address, Unavailable, ask, fields, pauses, prefix_options, raise_if_final, settings
+from ._connection import Address, Error, Server, Unavailable, ask, fields, pause_after, prefix_options, raise_if_final
 from ._table import Table
 
 SLOTS = 16384
 ALONE = ""  # the name of the only group outside a cluster
+
+# A cache that is not live gives up its entries when it has read this many events to save them.
+# A load costs a round trip, which is about as much as EVENTS_PER_LOAD events.
+LEAST_BACKLOG = 50_000
+EVENTS_PER_LOAD = 20
 
 
 def count_slots(ranges: str) -> int:
@@ -21,12 +27,14 @@ def count_slots(ranges: str) -> int:
     return sum(int(b[-1]) - int(b[0]) + 1 for b in bounds)
 
 
-class Watcher(threading.Thread):
-    def __init__(self, seed: redis.ConnectionPool, prefixes: tuple[bytes, ...], table: Table) -> None:
-        super().__init__(name="kevy-cache", daemon=True)
-        self.stopping = threading.Event()
+class Watcher:
+    """It serves only the process that has made it."""
+
+    def __init__(self, seed: Server, prefixes: tuple[bytes, ...], table: Table) -> None:
+        self.table = table
         self._seed = seed
-        self._table = table
+        self._pid = os.getpid()
+        self._stopping = threading.Event()
         self._options = ["KEYSONLY", "NOMOVES", "WITHMARKERS", "WITHSTATUS", "COUNT", "4096", *prefix_options(prefixes)]
 
         self._reached = False
@@ -35,31 +43,43 @@ class Watcher(threading.Thread):
         self._feeds: dict[str, redis.Connection] = {}  # by group; empty while disconnected
         self._positions: dict[str, bytes] = {}  # by group; they outlive the connections
         self._settled = False  # all groups have caught up once since their first positions
+        self._backlog = 0  # events that were read since the cache was last live
 
-    def check(self) -> None:
+    def check(self, *, offline: bool) -> None:
         """Makes the first round, and raises an error that points at a wrong setup."""
         try:
             self._round()
         except redis.RedisError as error:
-            self._disconnect()
-            raise_if_final(error, reached=self._reached)
-            self._table.fail(error)
+            self.disconnect()
+            if "CERTIFICATE_VERIFY_FAILED" in str(error):
+                raise Error(str(error)) from error
+            raise_if_final(error, reached=self._reached or offline)
+            self.table.fail(error)
 
-    def run(self) -> None:
+    def start(self) -> None:
+        threading.Thread(target=self._run, name="kevy-cache", daemon=True).start()
+
+    def stop(self) -> None:
+        if self._pid == os.getpid():  # in a child, a thread of the parent may have held the event's lock
+            self._stopping.set()
+
+    def _run(self) -> None:
         # The limit needs regular requests anyway. With BLOCK, each write would wake all caches on top of that.
-        backoff = pauses()
-        while not self.stopping.is_set():
+        # Under gevent this is a greenlet, which a forked child inherits.
+        worked = time.monotonic()
+        while not self._stopping.is_set() and self._pid == os.getpid():
             began = time.monotonic()
             try:
                 if self._round():
-                    backoff = pauses()
-                    self.stopping.wait(began + min(self._table.limit / 2, 1) - time.monotonic())
+                    worked = time.monotonic()
+                    self._stopping.wait(began + min(self.table.limits.staleness / 2, 1) - worked)
             except Exception as error:  # nobody would restart this thread
-                self._disconnect()
-                self._table.fail(error)
-                self.stopping.wait(next(backoff))
-        self._disconnect()
-        self._table.reset(count=False)
+                self.disconnect()
+                if self._pid == os.getpid():
+                    self.table.fail(error)
+                self._stopping.wait(pause_after(time.monotonic() - worked))
+        self.disconnect()
+        self.table.reset(count=False)
 
     def _round(self) -> bool:
         """Reads each group's feed once, and returns whether all have caught up."""
@@ -73,6 +93,7 @@ class Watcher(threading.Thread):
             for event in events:
                 self._apply(fields(event))
             self._positions[group] = position
+            self._backlog += len(events)
 
             if status == b"behind":
                 caught_up = False
@@ -81,18 +102,28 @@ class Watcher(threading.Thread):
             elif status not in (b"primary", b"replica"):
                 raise Unavailable("the server lacks changes of its primary")
         if caught_up:
-            self._settled = True
-            self._table.confirm(asked)
+            self._settled, self._backlog = True, 0
+            self.table.confirm(asked)
+        else:
+            self._check_backlog()
         return caught_up
+
+    def _check_backlog(self) -> None:
+        """Starts over if catching up costs more than loading the entries again."""
+        stats = self.table.stats()
+        if stats.live:
+            self._backlog = 0
+        elif self._backlog > LEAST_BACKLOG + EVENTS_PER_LOAD * stats.entries:
+            self._start_over("the cache is too far behind the feed")
 
     def _apply(self, event: dict[str, Any]) -> None:
         match event:
             case {"op": b"change", "key": key}:
-                self._table.invalidate(key)
+                self.table.invalidate(key)
             case {"op": b"reset", "reason": b"gap"}:  # it may hide a marker
                 self._start_over("the feed has a gap")
             case {"op": b"reset"}:
-                self._table.reset()
+                self.table.reset()
             case {"op": b"marker", "cmd": [*_, text]}:
                 # Slots may move among the followed groups. A move between the first positions of two
                 # groups, however, may have had their slots counted twice.
@@ -103,8 +134,9 @@ class Watcher(threading.Thread):
 
     def _start_over(self, why: str) -> NoReturn:
         """Gives up the positions, and with them the entries."""
-        self._table.reset()
+        self.table.reset()
         self._positions, self._settled = {}, False
+        self._backlog = 0
         raise Unavailable(why)
 
     def _connect(self) -> None:
@@ -142,14 +174,11 @@ class Watcher(threading.Thread):
 
     def _dial(self, address: Address | None) -> tuple[redis.Connection, bool]:
         """Connects to a node, or with None to the URL's server. It also returns whether that is in a cluster."""
-        arguments = settings(self._seed.connection_kwargs, block=0)
-        if address:
-            arguments["host"], arguments["port"] = address
-        connection = self._seed.connection_class(**arguments)
+        connection = self._seed.connection(address=address)
         self._opened.append(connection)
         return connection, fields(ask(connection, "HELLO", 2, "SETNAME", "kevy-cache"))["mode"] == b"cluster"
 
-    def _disconnect(self) -> None:
+    def disconnect(self) -> None:
         self._feeds.clear()
         while self._opened:
             self._opened.pop().disconnect()

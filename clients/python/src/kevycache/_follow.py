@@ -9,7 +9,18 @@ from typing import Any
 
 import redis
 
-from ._connection import Error, Key, ask, check_prefixes, fields, log, pauses, prefix_options, raise_if_final, settings
+from ._connection import (
+    Error,
+    Key,
+    Server,
+    ask,
+    check_prefixes,
+    fields,
+    log,
+    pause_after,
+    prefix_options,
+    raise_if_final,
+)
 
 BLOCK = 2  # seconds
 HELLO = "HELLO", "2", "SETNAME", "kevy-follow"
@@ -47,11 +58,10 @@ class _Reader:
     def __init__(self, prefix: Key | Iterable[Key], position: Key | None, flags: Iterable[str]) -> None:
         self.greeted = False
         self._reached = False
-        self._failing = False
+        self._failing_since: float | None = None
         self._position = position or "$"
         self._status = ""
         self._options = ["WITHSTATUS", "COUNT", "4096", *flags, *prefix_options(check_prefixes(prefix))]
-        self._pauses = pauses()
 
     def request(self) -> Iterable[Key]:
         # The first request does not wait: a second "$" after a lost connection would skip changes.
@@ -71,16 +81,17 @@ class _Reader:
             log.warning("the followed server lacks changes of its primary")
         news = batch.events or (batch.position, batch.status) != (self._position, self._status)
         self._position, self._status = batch.position, batch.status
-        self._pauses, self._failing = pauses(), False
+        self._failing_since = None
         return batch if news else None
 
     def fail(self, error: redis.RedisError) -> float:
         """Returns the pause before the next attempt, or raises the error."""
         raise_if_final(error, reached=self._reached)
-        if not self._failing:
+        if self._failing_since is None:
             log.warning("follow has lost its feed, and tries again: %s", error)
-        self.greeted, self._failing = False, True
-        return next(self._pauses)
+            self._failing_since = time.monotonic()
+        self.greeted = False
+        return pause_after(time.monotonic() - self._failing_since)
 
 
 def follow(
@@ -98,8 +109,7 @@ def follow(
     are those of redis.from_url. Raises Error if the server refuses, or can't be reached at the start.
     """
     reader = _Reader(prefix, position, flags)
-    pool = redis.ConnectionPool.from_url(url, **options)
-    connection = pool.connection_class(**settings(pool.connection_kwargs, BLOCK))
+    connection = Server(url, options).connection(block=BLOCK)
     try:
         while True:
             try:
@@ -122,8 +132,7 @@ async def afollow(
 ) -> AsyncGenerator[Batch, None]:
     """Does what follow does, for asyncio."""
     reader = _Reader(prefix, position, flags)
-    pool = redis.ConnectionPool.from_url(url, **options)
-    connection = pool.connection_class(**settings(pool.connection_kwargs, BLOCK))
+    connection = Server(url, options).connection(block=BLOCK)
 
     # The timeout of redis.asyncio limits a whole reply, so a long one would never cross a slow link.
     thread = ThreadPoolExecutor(1, "kevy-follow")
