@@ -37,6 +37,7 @@ var notOnPages = map[string]string{
 	"make failover":              ".ci/run; its other targets run the same tests for longer",
 	"bench/peers.sh":             ".ci/run",
 	"python3 follow.py":          "test/clients/run",
+	"python3 -m pip uninstall":   "TestUpgradeOverFormerName in test/e2e/cache",
 	"make full FOLDERS=":         "TestFullForSomeFolders",
 	"make ci":                    "it runs .ci/run, which runs this test",
 	"apt install python3-redis":  "the step clients of .ci/run installs it without questions",
