@@ -169,8 +169,8 @@ func (a *archiving) source() archive.Source {
 	src := archive.Source{
 		FS: vfs.OS(), Dir: a.eng.DirAfter, ConsistentPoint: a.eng.ConsistentPoint, Now: a.eng.Now,
 		IsReplica: a.followsKevy, HasPrimary: a.hasPrimary, Describe: a.describe, Gaps: a.gaps,
-		RequestedSets: a.eng.Snapshots().RequestedSets,
-		AwaitHorizon:  a.eng.Eraser().AwaitHorizon, SaveAtNewSegments: a.eng.Snapshots().SaveAtNewSegments,
+		RequestedSets: a.eng.Snapshots().RequestedSets, SetBackFrom: a.eng.SetBackFrom,
+		AwaitHorizon: a.eng.Eraser().AwaitHorizon, SaveAtNewSegments: a.eng.Snapshots().SaveAtNewSegments,
 		Forgotten: func() ([]log.Cursor, <-chan struct{}) {
 			s := a.eng.Eraser().Status()
 			return s.Before, s.Changed

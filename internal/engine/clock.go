@@ -15,17 +15,33 @@ type clock struct {
 	_      [64]byte
 	newest atomic.Int64 // changes once a millisecond at most
 	_      [64]byte
+
+	setBackFrom atomic.Int64 // see Engine.SetBackFrom
 }
 
 // read reads the source. newest is loaded first, so it falls only if the source was set back.
 func (k *clock) read() int64 {
 	for {
 		old := k.newest.Load()
-		if now := k.source(); now == old || k.newest.CompareAndSwap(old, now) {
+		now := k.source()
+		if now < old {
+			k.noteSetBack(old)
+		}
+		if now == old || k.newest.CompareAndSwap(old, now) {
 			return now
 		}
 	}
 }
+
+func (k *clock) noteSetBack(from int64) {
+	for known := k.setBackFrom.Load(); known < from; known = k.setBackFrom.Load() {
+		k.setBackFrom.CompareAndSwap(known, from)
+	}
+}
+
+// SetBackFrom returns the greatest time, in unix ms, from which the clock was set back since Open,
+// or 0. Up to that time, the times of frames don't tell which of two shards was written first.
+func (e *Engine) SetBackFrom() int64 { return e.clock.setBackFrom.Load() }
 
 func (e *Engine) now() int64 { return e.clock.read() }
 

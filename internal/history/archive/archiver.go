@@ -41,6 +41,8 @@ type Source struct {
 	// are durable up to there.
 	ConsistentPoint func() ([]log.Cursor, error)
 	Now             func() int64 // milliseconds since 1970
+	// SetBackFrom returns the greatest time from which Now was set back, or 0. It may be nil.
+	SetBackFrom func() int64
 	// Describe returns the number of keys, and the id of the store's cluster or "". It may be nil.
 	Describe func() (keys int, cluster string)
 	// Gaps returns the times in which the store has not followed its Redis. It may be nil.

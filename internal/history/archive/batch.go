@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"io"
+	"slices"
 	"sync"
 )
 
@@ -17,6 +18,7 @@ const (
 // speed, so several run at once, each from a copy in memory. A nil batch has nothing to wait for.
 type batch struct {
 	a       *Archiver
+	overlap bool            // small uploads run in the background
 	ctx     context.Context // the first failure ends it
 	fail    context.CancelCauseFunc
 	slots   chan struct{}
@@ -25,20 +27,32 @@ type batch struct {
 
 // newBatch returns an empty batch, which the caller must close.
 func (a *Archiver) newBatch(ctx context.Context) *batch {
-	b := &batch{a: a, slots: make(chan struct{}, parallelUploads)}
+	b := &batch{a: a, overlap: a.mayOverlap(), slots: make(chan struct{}, parallelUploads)}
 	b.ctx, b.fail = context.WithCancelCause(ctx)
 	return b
 }
 
-// takes reports whether an object is sent in the background. A folder has no round trips.
-func (b *batch) takes(o object) bool {
-	_, isS3 := baseOf(b.a.o.Store).(*s3Store)
-	return isS3 && o.Size <= mostBatched
+// mayOverlap reports whether several requests should run at once. A folder has no round trips. A
+// bucket that takes two uploads a second refuses one of eight on each try, which ends the batch.
+// Whatever has failed the last pass may be such a limit too.
+func (a *Archiver) mayOverlap() bool {
+	_, isS3 := baseOf(a.top).(*s3Store)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return isS3 && a.status.InRow == 0 && !a.isThrottled()
+}
+
+// isThrottled reports whether the bucket limits the rate of uploads. Any goroutine may call it.
+func (a *Archiver) isThrottled() bool {
+	return slices.ContainsFunc([]Store{a.top, a.folder}, func(s Store) bool {
+		bucket, isS3 := baseOf(s).(*s3Store)
+		return isS3 && bucket.clients.throttle.isOn()
+	})
 }
 
 // send is Archiver.send, but may return before the object has arrived. It is done with src then.
 func (b *batch) send(ctx context.Context, o object, src io.ReaderAt) error {
-	if !b.takes(o) {
+	if !b.overlap || o.Size > mostBatched {
 		return b.a.send(ctx, o, src)
 	}
 	select {

@@ -5,7 +5,9 @@ import (
 	"math/rand/v2"
 	"runtime"
 	"testing"
+	"time"
 
+	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/testkit/tier"
@@ -57,16 +59,23 @@ func TestBusyShardSendsEachByteOnce(t *testing.T) {
 // Those of a busy server fill a segment of each shard.
 func TestCostOfAMonth(t *testing.T) {
 	tier.Full(t)
-	for _, load := range []struct{ shards, perHour, hours int }{
-		{2, 1, 48}, {16, 1, 48}, {2, 3_600_000, 1}, {16, 3_600_000, 2},
+	for _, load := range []struct{ shards, perHour, hours, mbit int }{
+		{2, 1, 48, 100}, {16, 1, 48, 100},
+		{2, 3_600_000, 1, 100}, {16, 3_600_000, 2, 100},
+		{2, 3_600_000, 1, 10}, {16, 3_600_000, 2, 10},
 	} {
-		t.Run(fmt.Sprintf("%d shards, %d writes an hour", load.shards, load.perHour), func(t *testing.T) {
-			measureMonth(newAging(t, load.shards, 0), load.perHour, load.hours)
+		name := fmt.Sprintf("%d shards, %d writes an hour, %d Mbit", load.shards, load.perHour, load.mbit)
+		t.Run(name, func(t *testing.T) {
+			x := newAging(t, load.shards, 0)
+			x.stopTime = func() time.Duration { return time.Duration(config.Default().ShutdownTimeout) * time.Second }
+			x.start()
+			measureMonth(x, load.perHour, load.hours, int64(load.mbit)*1e6/8)
 		})
 	}
 }
 
-func measureMonth(x *aging, perHour, hours int) {
+// measureMonth has a link of rate bytes a second.
+func measureMonth(x *aging, perHour, hours int, rate int64) {
 	t, rng := x.t, rand.New(rand.NewPCG(1, 2))
 	set := func(key int) { x.s.Do(fmt.Sprintf("SET session:%d %084d%016x", key, key, rng.Uint64())) }
 	const keys = 100_000
@@ -78,18 +87,22 @@ func measureMonth(x *aging, perHour, hours int) {
 
 	was, wasBytes := x.bucket.bill, x.a.Status().Bytes
 	var raw int64
-	for minute := range hours * 60 {
-		x.s.Clock.Advance(minuteMS)
-		for range perHour*(minute+1)/60 - perHour*minute/60 {
+	for second, passedAt := 1, 0; second <= hours*3600; second++ {
+		x.s.Clock.Advance(1000)
+		for range perHour*second/3600 - perHour*(second-1)/3600 {
 			set(rng.IntN(keys))
 		}
-		if minute%60 == 59 {
+		if second%3600 == 0 {
 			must(t, x.s.E.Snapshots().Save())
 		}
+
+		// As Run does: a pass a minute after the last one, or earlier if a step of the log waits.
 		_, err := x.s.E.ConsistentPoint()
 		must(t, err)
-		raw += x.rawBytes()
-		x.pass()
+		if x.a.IsBacklogged(rate) || second == passedAt+60 || second == hours*3600 {
+			raw, passedAt = raw+x.rawBytes(), second
+			x.pass()
+		}
 	}
 
 	// Over a month, nearly all segments are compressed, and nearly all retired objects are deleted.

@@ -31,7 +31,7 @@
 //
 //  1. The ends of all shards of a history are a consistent point (Source.ConsistentPoint), and they
 //     are durable. So the archive has no incomplete group, and nothing that recovery could still
-//     truncate.
+//     truncate. The store has had that state, also if it ends a step of a long upload (nextStep).
 //  2. An object is checked before a manifest names it: by the store, if that has refused a test
 //     upload with a wrong MD5, and else by reading it back.
 //  3. An object is deleted only when no history has named it for the time Options.Grace. So a

@@ -85,7 +85,8 @@ func (l *life) open() {
 	src := archive.Source{
 		FS: l.fs, Dir: e.DirAfter, ConsistentPoint: e.ConsistentPoint, Now: l.s.Clock.Now,
 		AwaitHorizon: e.Eraser().AwaitHorizon, SaveAtNewSegments: e.Snapshots().SaveAtNewSegments,
-		Forgotten: func() ([]log.Cursor, <-chan struct{}) { return e.Eraser().Status().Before, nil },
+		Forgotten:   func() ([]log.Cursor, <-chan struct{}) { return e.Eraser().Status().Before, nil },
+		SetBackFrom: e.SetBackFrom,
 	}
 	if l.budgeted {
 		src.RequestedSets = e.Snapshots().RequestedSets

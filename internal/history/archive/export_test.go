@@ -41,6 +41,12 @@ func SmallPages(t *testing.T) {
 // SkipPatrol leaves out the checks of pages that are due by now.
 func (a *Archiver) SkipPatrol() { a.patrol.atMS = a.src.Now() }
 
+// IsBacklogged reports whether Run would upload early, on a link of so many bytes a second.
+func (a *Archiver) IsBacklogged(rate int64) bool {
+	a.rate.Store(rate)
+	return a.isBacklogged()
+}
+
 // ShortenS3Second makes the stores that the test opens expect a provider whose second is so long.
 func ShortenS3Second(t *testing.T, second time.Duration) {
 	pause, unit := s3ThrottlePause, minio.DefaultRetryUnit

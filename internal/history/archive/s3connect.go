@@ -42,6 +42,7 @@ type s3Clients struct {
 	credentials *credentials.Credentials
 	role        role
 	versioned   atomic.Bool // see versionWatch
+	throttle    throttle
 
 	mu     sync.Mutex
 	client *minio.Client
@@ -78,7 +79,7 @@ func (c *s3Clients) configure(q url.Values) error {
 	c.credentials = credentials.NewChainCredentials(providers(&c.role))
 	o := minio.Options{
 		Secure: secure, BucketLookup: lookup, MaxRetries: 3, Creds: c.credentials,
-		Transport: throttledTransport{versionWatch{transport, &c.versioned}, s3ThrottlePause},
+		Transport: throttledTransport{versionWatch{transport, &c.versioned}, s3ThrottlePause, &c.throttle},
 		Region:    cmp.Or(q.Get("region"), os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")),
 	}
 	if c.client, err = minio.New(host, &o); err == nil && o.Region != q.Get("region") {

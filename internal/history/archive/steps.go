@@ -23,7 +23,8 @@ const (
 
 // stepBytes returns the size of a step. Any goroutine may call it.
 func (a *Archiver) stepBytes() int64 {
-	if a.o.StopTime == nil {
+	// Each step has a request for each shard, so steps would only delay a bucket that limits requests.
+	if a.o.StopTime == nil || a.isThrottled() {
 		return math.MaxInt64
 	}
 	return max(leastStep, int64(float64(a.rate.Load())*a.o.StopTime().Seconds()/stepsPerStop))
@@ -40,7 +41,7 @@ func (a *Archiver) noteRate(bytes int64, took time.Duration) {
 // failure it leaves the pauses between retries alone.
 func (a *Archiver) watchBacklog(ctx context.Context) {
 	for a.o.StopTime != nil && retry.Sleep(ctx, rolePoll) == nil {
-		if s := a.Status(); s.Err == nil && !s.Standby && s.LagBytes > a.stepBytes() {
+		if a.isBacklogged() {
 			select {
 			case a.backlog <- struct{}{}:
 			default: // the log is going up already
@@ -49,15 +50,28 @@ func (a *Archiver) watchBacklog(ctx context.Context) {
 	}
 }
 
+func (a *Archiver) isBacklogged() bool {
+	s := a.Status()
+	return s.Err == nil && !s.Standby && s.LagBytes > a.stepBytes()
+}
+
 // uploadInSteps is uploadUpTo, with a manifest after each step.
 func (a *Archiver) uploadInSteps(ctx context.Context, ends []log.Cursor, cutMS int64) error {
-	for a.needsSteps() {
-		point, ms := nextStep(a.dir, a.own.ends(), ends, a.stepBytes())
+	for step := a.stepBytes(); a.needsSteps(step); {
+		point, ms := nextStep(a.dir, a.own.ends(), ends, step, a.earliestStepMS())
 		if point == nil {
 			break
 		}
-		if err := a.uploadUpTo(ctx, point, min(max(ms, a.own.CutMS), cutMS)); err != nil {
+		if err := a.uploadUpTo(ctx, point, min(ms, cutMS)); err != nil {
 			return err
+		}
+
+		// If a step takes 8 seconds whatever its size, steps of 1 MiB never catch up with 200 KB a
+		// second. So they double, unless a stop has to fit them into its time.
+		if a.stopping {
+			step = a.stepBytes()
+		} else {
+			step = max(a.stepBytes(), 2*step)
 		}
 	}
 	if err := a.uploadUpTo(ctx, ends, cutMS); err != nil || !a.stopping {
@@ -66,10 +80,20 @@ func (a *Archiver) uploadInSteps(ctx context.Context, ends []log.Cursor, cutMS i
 	return a.recordComplete(ctx, cutMS)
 }
 
+// earliestStepMS returns the time from which the times of frames give their order across shards.
+// After the clock was set back, a shard with newer frames repeats their time, and an idle one does
+// not. CutMS stands for the clock of an earlier process, or of the previous primary.
+func (a *Archiver) earliestStepMS() int64 {
+	if a.src.SetBackFrom == nil {
+		return a.own.CutMS
+	}
+	return max(a.own.CutMS, a.src.SetBackFrom())
+}
+
 // needsSteps reports whether well over a step of the log waits. A segment that was compressed
 // during an outage is better sent as it is, because its raw steps would be several times as large.
-func (a *Archiver) needsSteps() bool {
-	if a.o.StopTime == nil || !a.isPublished() {
+func (a *Archiver) needsSteps(step int64) bool {
+	if !a.isPublished() {
 		return false
 	}
 	var waiting int64
@@ -80,7 +104,7 @@ func (a *Archiver) needsSteps() bool {
 		}
 		waiting += behind(l, end)
 	}
-	return waiting > a.stepBytes()*3/2
+	return waiting*2/3 > step
 }
 
 // stepReader reads the log of one shard for nextStep.
@@ -106,10 +130,13 @@ func (r *stepReader) nextMS() int64 {
 	return r.next.TimeMS
 }
 
-// nextStep returns a consistent point between two others, at least so many bytes after the first.
-// All frames up to the time ms are before it. It returns nil if it finds none, also because of
-// damage, which is for the upload to report.
-func nextStep(dir *log.Dir, from, to []log.Cursor, bytes int64) (point []log.Cursor, ms int64) {
+// nextStep returns a point between two others, at least so many bytes after the first. It has the
+// store's state at the end of the millisecond ms, which is not before earliestMS. nextStep returns
+// nil if it finds none, also because of damage, which is for the upload to report.
+//
+// Whole transactions are not enough. If a client sends SET job:1 and RPUSH queue 1 within one
+// millisecond, nothing in the two shards says which came first.
+func nextStep(dir *log.Dir, from, to []log.Cursor, bytes, earliestMS int64) (point []log.Cursor, ms int64) {
 	var readers []*stepReader
 	for i := range from {
 		r, err := dir.Log(i).NewReader(from[i], log.ReaderOptions{Limit: log.LimitEnd, End: to[i], Follow: true, Once: true})
@@ -124,18 +151,19 @@ func nextStep(dir *log.Dir, from, to []log.Cursor, bytes int64) (point []log.Cur
 
 	// Pass the groups of all shards in the order of their times. unfinished has the transactions that
 	// only some of their shards have passed, with the number of these.
-	unfinished := make(map[uint64]int)
+	unfinished, passedMS := make(map[uint64]int), earliestMS
 	for {
 		r := slices.MinFunc(readers, func(x, y *stepReader) int { return cmp.Compare(x.nextMS(), y.nextMS()) })
 		if r.next == nil {
 			return nil, 0
 		}
-		if bytes <= 0 && len(unfinished) == 0 {
+		if bytes <= 0 && len(unfinished) == 0 && r.nextMS() > passedMS {
 			if point := pointOf(readers); point != nil {
 				return point, r.nextMS() - 1
 			}
 		}
 
+		passedMS = max(passedMS, r.nextMS())
 		if txn := r.next.Txn; txn != 0 {
 			unfinished[txn]++
 			if unfinished[txn] == log.ShardSet(r.next.Mask).Len() {

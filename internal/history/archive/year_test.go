@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
@@ -36,6 +37,8 @@ type aging struct {
 	a      *archive.Archiver
 	bucket *bucket
 	bornMS int64
+
+	stopTime func() time.Duration // from the next start on; may be nil
 }
 
 // newAging starts a server. With segmentBytes 0, it has the default segments.
@@ -60,7 +63,7 @@ func (x *aging) start() {
 	x.a = archive.New(archive.Source{
 		FS: e.FS(), Dir: e.DirAfter, ConsistentPoint: e.ConsistentPoint, Now: e.Now,
 		RequestedSets: e.Snapshots().RequestedSets,
-	}, archive.Options{Store: x.bucket})
+	}, archive.Options{Store: x.bucket, StopTime: x.stopTime})
 	x.pass()
 }
 
