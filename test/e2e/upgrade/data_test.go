@@ -159,22 +159,37 @@ func TestReleasedData(t *testing.T) {
 	for _, release := range proc.Releases {
 		t.Run(release.Commit, func(t *testing.T) {
 			upgrade(t, release, release.Build(t), today(t))
+			upgradeAfterCrash(t, release, release.Build(t), today(t))
 		})
+		if release.Encrypts {
+			t.Run(release.Commit+" with a key", func(t *testing.T) {
+				old, key := release.Build(t), filepath.Join(t.TempDir(), "backup.key")
+				tool(t, old, "archive", "keygen", key)
+				upgrade(t, release, old, today(t), "--archive-key-file", key)
+			})
+		}
 	}
 }
 
-func upgrade(t *testing.T, release proc.Release, old, now string) {
-	dir, archive, dbs := t.TempDir(), "file://"+t.TempDir(), []int{0}
+// databasesOf returns the databases in which a release gets keys.
+func databasesOf(release proc.Release) []int {
 	if release.Databases {
-		dbs = []int{0, 3, 15}
+		return []int{0, 3, 15}
 	}
-	flags := []string{
+	return []int{0}
+}
+
+// upgrade gives the flags in key to all servers and tools.
+func upgrade(t *testing.T, release proc.Release, old, now string, key ...string) {
+	dir, archive := t.TempDir(), "file://"+t.TempDir()
+	dbs := databasesOf(release)
+	flags := append([]string{
 		"--shards", fmt.Sprint(shards), "--archive-url", archive, "--log-segment-size", "64kb", "--log-seal-after", "0",
 		"--log-keep-time", "1h", "--shutdown-timeout", "120",
-	}
+	}, key...)
 	restored := func(from string, point ...string) *node {
 		to := filepath.Join(t.TempDir(), "restored")
-		tool(t, now, append([]string{"restore", "--from", from, "--to", to}, point...)...)
+		tool(t, now, slices.Concat([]string{"restore", "--from", from, "--to", to}, point, key)...)
 		return start(t, now, to, dbs)
 	}
 
@@ -203,10 +218,10 @@ func upgrade(t *testing.T, release proc.Release, old, now string) {
 
 	// The tools read all that the release has written.
 	for _, place := range []string{dir, archive} {
-		tool(t, now, "verify", "--deep", place)
+		tool(t, now, append([]string{"verify", "--deep", place}, key...)...)
 		restored(place).wantDigests("the newest state of "+place, keys)
 		restored(place, "--before", "FLUSHALL").wantDigests("the state before the flush of "+place, beforeFlush)
-		dump := tool(t, now, "log", "dump", "--format", "json", place)
+		dump := tool(t, now, append([]string{"log", "dump", "--format", "json", place}, key...)...)
 		if release.Databases && (!strings.Contains(dump, `"ada"`) || !strings.Contains(dump, `"writer-1-15"`)) {
 			t.Errorf("the log of %s lacks its authors: %.500s", place, dump)
 		}
@@ -226,12 +241,16 @@ func upgrade(t *testing.T, release proc.Release, old, now string) {
 	keys = n.digests()
 	n.stop()
 	restored(archive).wantDigests("the continued archive", keys)
-	upgradeAfterCrash(t, old, now, dbs)
+
+	// After a rollback, the release reads the objects that today's version has encrypted.
+	if key != nil {
+		tool(t, old, append([]string{"verify", "--deep", archive}, key...)...)
+	}
 }
 
 // upgradeAfterCrash opens a directory that the release has left in a crash.
-func upgradeAfterCrash(t *testing.T, old, now string, dbs []int) {
-	dir := t.TempDir()
+func upgradeAfterCrash(t *testing.T, release proc.Release, old, now string) {
+	dir, dbs := t.TempDir(), databasesOf(release)
 	n := start(t, old, dir, dbs, "--shards", fmt.Sprint(shards))
 	n.write(1)
 	n.Line("SAVE")
