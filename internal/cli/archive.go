@@ -118,9 +118,12 @@ func (t *tool) runArchive(edit archiveEdit) int {
 		return t.fail(err)
 	}
 
-	urls, catalogs, err := source.Catalogs(ctx, url)
+	urls, catalogs, unread, err := source.Catalogs(ctx, url)
 	if err != nil {
 		return t.fail(err)
+	}
+	for _, note := range unread {
+		fmt.Fprintln(t.stderr, "note:", note)
 	}
 	return t.print(catalogs, func() (out []byte) {
 		for i, c := range catalogs {

@@ -36,12 +36,13 @@ func (t *tool) restoreCluster(o *restoreOptions, point history.Point) int {
 	}
 	options.TimeMS, _ = point.Time()
 	for _, place := range o.places {
-		groups, done, err := source.OpenGroups(t.archiveContext(), place, point, t.sayWaiting)
+		groups, unread, done, err := source.OpenGroups(t.archiveContext(), place, point, t.sayWaiting)
 		if err != nil {
 			return t.fail(err)
 		}
 		defer done()
 		options.From = append(options.From, groups...)
+		options.Unread = append(options.Unread, unread...)
 	}
 
 	stop := t.watch()

@@ -125,6 +125,9 @@ type Config struct {
 	// KeepTimeGiven and MaxSizeGiven say that the start has named history-keep-time and
 	// history-max-size. Only then may these shorten what the data directory has stored.
 	KeepTimeGiven, MaxSizeGiven bool
+	// ArchiveKeyEmptied names the flag, variable or line whose empty value is the last word on
+	// archive-key-file, or is "". ArchiveKeyFile keeps the value before it.
+	ArchiveKeyEmptied string
 	// GrowthGiven says that auto-aof-rewrite-percentage was set, perhaps to its default.
 	GrowthGiven bool
 

@@ -81,6 +81,9 @@ func loadAs(redis bool, args, environ []string, usage io.Writer) (*Config, error
 	if err := c.apply(defaults, joinGiven(file), env, joinGiven(flags)); err != nil {
 		return nil, err
 	}
+	if err := c.keepArchiveKey(slices.Concat(defaults, all)); err != nil {
+		return nil, err
+	}
 	if err := c.readRenames(all); err != nil {
 		return nil, err
 	}

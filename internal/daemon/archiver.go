@@ -54,12 +54,15 @@ func archiveKey(cfg *config.Config) (*vault.Key, error) {
 	if key == nil {
 		return nil, nil
 	}
+	key.Optional = cfg.ArchiveKeyEmptied != ""
 
 	// A pipe has its content only once, and the start reads the key more often.
 	if info, err := os.Stat(cfg.ArchiveKeyFile); err == nil && !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("archive-key-file: %s is not a regular file", cfg.ArchiveKeyFile)
 	}
-	if err := key.Check(); err != nil {
+
+	// A plain archive goes on without an optional key, whose file need not exist then.
+	if err := key.Check(); err != nil && !key.Optional {
 		return nil, err
 	}
 
@@ -133,6 +136,11 @@ func (a *archiving) configure(cfg *config.Config) error {
 	}
 	if err != nil {
 		return err
+	}
+
+	if store != nil && a.key == nil && cfg.ArchiveKeyEmptied != "" {
+		a.logger.Warn("the archive is not encrypted, because archive-key-file has an empty value",
+			"archive", store.String(), "given", cfg.ArchiveKeyEmptied)
 	}
 
 	a.mu.Lock()

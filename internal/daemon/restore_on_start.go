@@ -12,7 +12,6 @@ import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/archive"
-	"github.com/kevydb/kevy/internal/history/archive/vault"
 	"github.com/kevydb/kevy/internal/history/source"
 	"github.com/kevydb/kevy/internal/server"
 	"github.com/kevydb/kevy/internal/vfs"
@@ -62,8 +61,11 @@ func awaitRestore(cfg *config.Config, logger *slog.Logger, signals <-chan os.Sig
 
 // restoreNewest restores the newest state of an archive. It does nothing if the archive is empty.
 func restoreNewest(cfg *config.Config, o history.RestoreOptions, logger *slog.Logger) error {
-	ctx := archive.WithKey(context.Background(), vault.KeyFile(cfg.ArchiveKeyFile))
-	from, err := source.OpenAt(ctx, cfg.ArchiveURL, history.Latest(), nil)
+	key, err := archiveKey(cfg)
+	if err != nil {
+		return err
+	}
+	from, err := source.OpenAt(archive.WithKey(context.Background(), key), cfg.ArchiveURL, history.Latest(), nil)
 	if errors.Is(err, archive.ErrEmpty) {
 		logger.Info("the data directory and the archive are empty: this is a first start")
 		return nil

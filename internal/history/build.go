@@ -222,7 +222,7 @@ func (h *History) executeOnly(pl *Plan, prefix []byte, keep func(key []byte) boo
 	}
 	if err != nil {
 		b.Release()
-		return nil, outageOr(h.outage, err)
+		return nil, h.failures.explain(err)
 	}
 
 	// Report cursors that split a group.

@@ -137,7 +137,7 @@ func (c *Comparison) all(m *Meter) (all Compared, err error) {
 		all.Misfits += r.Misfits
 		all.Changes = append(all.Changes, r.Changes...)
 	}
-	return all, outageOr(c.h.outage, err)
+	return all, c.h.failures.explain(err)
 }
 
 // Range compares the keys of a shard from a key on, in all databases. The first range also has the

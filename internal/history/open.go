@@ -62,6 +62,9 @@ type Source struct {
 	Origin func() (src Source, done func(), err error)
 	// Outage returns why files that may be sound could not be read, or nil. Outage may be nil.
 	Outage func() error
+	// Closed returns why a whole file that was asked for could not be opened, such as a wrong key, or
+	// nil. The other files can still be read. Closed may be nil.
+	Closed func() error
 	// Damage returns the damage that has taken files out of the directory. Damage may be nil.
 	Damage func() []error
 	// Excerpt returns what to read in place of FS: see Read. It is nil for a data directory.
@@ -95,7 +98,7 @@ type History struct {
 	fromMS     int64        // Source.FromMS
 	cutMS      int64        // Source.CutMS
 	superseded bool         // Source.Superseded
-	outage     func() error // Source.Outage
+	failures   readFailures
 }
 
 // base is a state from which frames can be folded.
@@ -126,30 +129,56 @@ func Open(src Source) (*History, error) {
 	}
 	dir, rec, err := log.Examine(src.FS, src.Dir)
 	if err != nil {
-		return nil, outageOr(src.Outage, fmt.Errorf("reading %s: %w", src.Dir, err))
+		return nil, src.failures().explain(fmt.Errorf("reading %s: %w", src.Dir, err))
 	}
 	h := &History{
 		fs: src.FS, dir: dir, rec: rec, notes: src.Notes, doubtful: src.Doubtful, joints: src.Joints,
-		fromMS: src.FromMS, cutMS: src.CutMS, superseded: src.Superseded, outage: src.Outage,
+		fromMS: src.FromMS, cutMS: src.CutMS, superseded: src.Superseded, failures: src.failures(),
 		archived: src.HistoryID != 0,
 	}
 	for i := range dir.Shards() {
 		h.chains = append(h.chains, newChain(dir.Lineage(i), dir.Log(i).Written()))
 	}
-	if err := outageOr(h.outage, h.findBases()); err != nil {
+	if err := h.failures.explain(h.findBases()); err != nil {
 		return nil, errors.Join(err, dir.Close(false))
 	}
 	h.removeForeignSets()
 	return h, nil
 }
 
-// outageOr returns the error of Source.Outage if there is one, and otherwise err. After an outage,
-// whatever looks like damage or like the end of the log may be neither.
-func outageOr(outage func() error, err error) error {
-	if outage == nil {
-		return err
+// readFailures has Source.Outage and Source.Closed.
+type readFailures struct{ outage, closed func() error }
+
+func (s *Source) failures() readFailures { return readFailures{s.Outage, s.Closed} }
+
+// ask calls one of the functions, which may be nil.
+func ask(failure func() error) error {
+	if failure == nil {
+		return nil
 	}
-	return cmp.Or(outage(), err)
+	return failure()
+}
+
+// explain returns the error of an outage if there is one, and otherwise err. After an outage,
+// whatever looks like damage or like the end of the log may be neither. A closed file looks like a
+// missing one, so its cause goes before an error about damage.
+func (f readFailures) explain(err error) error {
+	if outage := ask(f.outage); outage != nil {
+		return outage
+	}
+	isLoss := errors.Is(err, log.ErrCorrupt) || errors.Is(err, ErrDamaged) || errors.Is(err, ErrNoPoint)
+	if closed := ask(f.closed); isLoss && closed != nil && !errors.Is(err, closed) {
+		return fmt.Errorf("%w. Without that object: %w", closed, err)
+	}
+	return err
+}
+
+// notes names a closed file, which the other notes call damaged or missing.
+func (f readFailures) notes() []string {
+	if closed := ask(f.closed); closed != nil {
+		return []string{"an object was left out: " + closed.Error()}
+	}
+	return nil
 }
 
 // Close closes the directory, unless a store uses it.

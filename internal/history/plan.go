@@ -81,14 +81,14 @@ func (h *History) plan(p Point, without []string, m *Meter) (*Plan, error) {
 	if err == nil && p.fromLog {
 		pl, err = h.planFromLog(bases, pl)
 	}
-	if err := outageOr(h.outage, err); err != nil {
+	if err := h.failures.explain(err); err != nil {
 		return nil, h.withAsideDirs(p, h.withWindows(p, err))
 	}
 	pl.mayCut = p.kind == atCursors
 
 	// The notes name everything that may make this state differ from what the user expects. A
 	// question to a running store leaves the windows out, because they cost a look at every segment.
-	pl.Point, pl.Notes = p.String(), slices.Concat(h.notes, pl.Notes)
+	pl.Point, pl.Notes = p.String(), slices.Concat(h.notes, h.failures.notes(), pl.Notes)
 	h.noteAsideDirs(p, pl)
 	if !h.quick {
 		pl.Windows, _ = h.timeWindows()

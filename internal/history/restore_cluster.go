@@ -23,6 +23,8 @@ type ClusterOptions struct {
 	// From has an archive or a data directory for each replica group. Groups that have had the same
 	// name one after the other each need their own, and so does a group that was restored.
 	From []Source
+	// Unread says why further histories can't be opened. If one is needed, its slots are missing.
+	Unread []string
 	// TimeMS is the time to restore. 0 means the newest time that all archives have reached. A data
 	// directory counts as having all changes of its group.
 	TimeMS int64
@@ -100,7 +102,7 @@ func (o *ClusterOptions) restore(dir string) (*RestoredCluster, error) {
 
 	// The named histories say which cluster is meant. A spare one may be of any store. If it is needed
 	// and can't be read, its slots are missing.
-	var unread []string
+	unread := slices.Clone(o.Unread)
 	for _, spare := range []bool{false, true} {
 		for _, src := range o.From {
 			if src.Spare != spare {
@@ -108,7 +110,7 @@ func (o *ClusterOptions) restore(dir string) (*RestoredCluster, error) {
 			}
 			switch err := groups.open(src, o.Meter); {
 			case err == nil: // the group is in the list
-			case !spare || outageOr(src.Outage, nil) != nil:
+			case !spare || ask(src.Outage) != nil:
 				return nil, err
 			default:
 				unread = append(unread, "another history is left out: "+err.Error())

@@ -94,9 +94,10 @@ func verify(src Source, o VerifyOptions) (*Verified, error) {
 	if o.Deep {
 		h.verifyDeep(v, o.Meter)
 	}
-	if err := outageOr(h.outage, nil); err != nil {
+	if err := h.failures.explain(nil); err != nil {
 		return nil, err
 	}
+	v.Notes = append(v.Notes, h.failures.notes()...)
 	return v, nil
 }
 

@@ -113,7 +113,10 @@ type Archiver struct {
 	checked   inventory
 	read      lastRead
 	patrol    patrol
-	broken    map[int]int64 // histories that have lost too much to be continued: BeganMS by id
+	tried     map[string]error // the objects of the head on which the key was tried: nil, or why it does not fit
+	triedAll  bool             // a standby has tried the key on all of them once
+	warnedOf  int              // closed objects of older states, when they were last counted
+	broken    map[int]int64    // histories that have lost too much to be continued: BeganMS by id
 
 	top, folder Store // Options.Store and Options.Folder; o.Store is one of them
 
@@ -169,6 +172,7 @@ func New(src Source, o Options) *Archiver {
 		src: src, o: o, top: watched, stalled: watched.stalled, due: make(chan struct{}, 1),
 		startedMS: src.Now(), gate: removal.NewGate(o.Logger), broken: make(map[int]int64), pages: new(pager),
 		patrol: patrol{atMS: src.Now()}, read: lastRead{err: errUnread}, backlog: make(chan struct{}),
+		tried: make(map[string]error),
 	}
 	if o.Folder != nil {
 		folder := &watchedStore{Store: o.Folder, now: src.Now}
@@ -176,7 +180,7 @@ func New(src Source, o Options) *Archiver {
 		a.stalled = func() error { return errors.Join(folder.stalled(), watched.stalled()) }
 	}
 	a.status.Place = a.o.Store.String()
-	_, a.status.Encrypted = watched.Store.(*encryptedStore)
+	a.status.Encrypted = encryptionOf(a.o.Store) != nil
 	return a
 }
 
@@ -357,6 +361,14 @@ func (a *Archiver) pass(ctx context.Context) error {
 	}
 	if standsBy {
 		a.own = nil
+
+		// The writer answers for the objects that come later.
+		if !a.triedAll {
+			if err := a.checkKeys(ctx, h); err != nil {
+				return err
+			}
+			a.triedAll = h != nil && len(a.untried(h)) == 0
+		}
 		a.noteManifest()
 		if err := a.pinStandby(h, changed); err != nil || !a.stopping {
 			return err
@@ -392,8 +404,11 @@ func (a *Archiver) write(ctx context.Context) error {
 	if errors.Is(a.read.err, errUnread) { // the history has just got its first objects
 		a.checkReadable(ctx, a.own)
 	}
-	if a.postponed != nil {
-		return nil
+	if err := a.checkKeys(ctx, a.own); err != nil || a.postponed != nil {
+		return err
+	}
+	if err := a.mend(ctx); err != nil { // these checks may have found damage
+		return err
 	}
 
 	// An unreadable set must not stop retention. It is reported at the end.

@@ -120,17 +120,17 @@ func (b *bucket) Delete(_ context.Context, name string) error {
 	return nil
 }
 
-func (b *bucket) List(ctx context.Context, prefix string, each func(string, int64)) error {
+func (b *bucket) List(ctx context.Context, prefix string, each func(archive.Entry)) error {
 	return b.ListRange(ctx, prefix, prefix+"~", each)
 }
 
-func (b *bucket) ListRange(_ context.Context, from, to string, each func(string, int64)) error {
+func (b *bucket) ListRange(_ context.Context, from, to string, each func(archive.Entry)) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	var n int64
 	b.objects.AscendRange(stored{name: from}, stored{name: to}, func(o stored) bool {
 		n++
-		each(o.name, int64(len(o.data)))
+		each(archive.Entry{Name: o.name, Size: int64(len(o.data))})
 		return true
 	})
 	b.reads += 1 + n/listedAtOnce

@@ -26,8 +26,9 @@ type cache struct {
 	ctx    context.Context
 	store  Store
 	cancel context.CancelFunc
-	ahead  sync.WaitGroup // the downloads that no reader waits for yet
-	flawed atomic.Bool    // a bundle remembers the error of one of its parts
+	ahead  sync.WaitGroup        // the downloads that no reader waits for yet
+	flawed atomic.Bool           // a bundle remembers the error of one of its parts
+	closed atomic.Pointer[error] // see FS.Closed
 
 	mu     sync.Mutex
 	total  int64 // bytes of objects kept on this machine
@@ -245,6 +246,9 @@ func (c *cache) missing(x *cached, err error) error {
 			ErrCorrupt, c.store, x.Name)
 	}
 	err = fmt.Errorf("reading %s/%s: %w", c.store, x.Name, err)
+	if isClosed(err) && !isGuide(x.object) {
+		c.closed.CompareAndSwap(nil, &err)
+	}
 	if errors.Is(err, ErrCorrupt) || fileStoreOf(c.store) != nil { // a bad sector is damage
 		return err
 	}

@@ -51,8 +51,10 @@ func Exists(ctx context.Context, s Store) (bool, error) {
 
 // checkKeyOfGroups returns an error if the other groups of a cluster have another key than a new
 // group, or if only one side has a key. A restore reads all their archives with one key file. One
-// group that fits is enough, because a removed group may have a key that was retired since.
-func checkKeyOfGroups(ctx context.Context, top Store) (wrong error) {
+// group that fits is enough, because a removed group may have a key that was retired since. atTop
+// is such an error for the archive at the URL itself, or nil.
+func checkKeyOfGroups(ctx context.Context, top Store, atTop error) error {
+	wrong := atTop
 	groups, _ := Groups(ctx, top) // a group's role may be limited to its own folder
 	for _, group := range groups {
 		b, _, err := top.Load(ctx, groupFolder+group+"/"+manifestName, maxManifest)
@@ -82,14 +84,15 @@ func (a *Archiver) choosePlace(ctx context.Context) error {
 	}
 	if !inFolder {
 		m, err := readManifest(ctx, a.top)
-		if err != nil {
+		if err != nil && !errors.Is(err, vault.ErrKey) {
 			return err
 		}
 		if m != nil && slices.ContainsFunc(m.Histories, func(h history) bool { return a.continues(&h) }) {
 			place = a.top
-		} else if err := checkKeyOfGroups(ctx, a.top); err != nil {
+		} else if err := checkKeyOfGroups(ctx, a.top, err); err != nil {
 			return err
 		}
+		followCluster(a.folder, a.top)
 	}
 
 	if place != a.o.Store {

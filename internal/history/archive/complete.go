@@ -70,7 +70,7 @@ func (a *Archiver) recordComplete(ctx context.Context, now int64) error {
 	return a.o.Store.Put(ctx, completeName(a.own.ID), bytes.NewReader(b), int64(len(b)))
 }
 
-// readComplete returns until when a history is complete. If the record is missing, damaged or void,
+// readComplete returns until when a history is complete. If the record is void or can't be read,
 // the manifest's time counts. IntervalMS is 0 if an older kevy has written the history.
 func readComplete(ctx context.Context, s Store, h *history) (completeRecord, error) {
 	least := completeRecord{UntilMS: h.CutMS, IntervalMS: h.activity().IntervalMS}

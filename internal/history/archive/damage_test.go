@@ -16,7 +16,7 @@ import (
 // names lists the objects of an archive, without the records of completeness.
 func names(t testing.TB, s archive.Store) (all []string) {
 	t.Helper()
-	if err := s.List(context.Background(), "", func(name string, _ int64) { all = append(all, name) }); err != nil {
+	if err := s.List(context.Background(), "", func(e archive.Entry) { all = append(all, e.Name) }); err != nil {
 		t.Fatal(err)
 	}
 	return slices.DeleteFunc(all, func(name string) bool { return strings.HasPrefix(name, "ARCHIVE.complete.") })

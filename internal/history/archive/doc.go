@@ -86,7 +86,7 @@
 // (package vault), and ARCHIVE is an envelope around one. Manifests have the sizes and checksums of
 // the plaintexts, so the archiver and the readers work as without a key. Each of them reads ARCHIVE
 // first, and that is where a missing or wrong key stops them. Readers get the key with their
-// context.
+// context. With an optional key, that first read decides whether the archive stays plain.
 //
 // # Restore on start
 //
@@ -99,6 +99,9 @@
 // is sent again if the directory has its bytes. Otherwise a newer snapshot set usually leads past
 // it. If none does, the directory is sent as a new history, which takes over. The objects of a lost
 // page stay, for a rebuild.
+//
+// An object with another key, or in a cold storage class, is closed and not lost. Readers go around
+// it as they do around damage, and name its cause. The archiver reports it, and gives nothing up.
 //
 // # Replica groups
 //
@@ -139,6 +142,7 @@
 //
 //	store.go, file.go, s3*.go      object stores
 //	encrypted.go                   the store around them that encrypts
+//	undecided.go                   the same for an optional key
 //	names.go                       names of objects
 //	manifest.go, history.go        the manifest and its histories
 //	page*.go, span.go              pages
@@ -149,6 +153,7 @@
 //	status.go, verdict.go, info.go what INFO shows
 //	mend.go, patrol.go             checks, and lost objects
 //	readable.go                    the proof that the archive can be read
+//	closed.go                      objects with another key, or in a cold storage class
 //	gaps.go                        when the store has not followed its Redis
 //	complete.go                    until when a quiet history is complete
 //	stall.go                       calls of the store that hang

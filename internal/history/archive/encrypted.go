@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"path"
@@ -33,10 +34,27 @@ func Open(ctx context.Context, url string) (Store, error) {
 	if err != nil || key == nil {
 		return s, err
 	}
+	encrypted := &encryptedStore{Store: s, key: key}
+	if key.Optional {
+		return &undecidedStore{Store: s, encrypted: encrypted}, nil
+	}
 	if err := key.Check(); err != nil {
 		return nil, err
 	}
-	return &encryptedStore{Store: s, key: key}, nil
+	return encrypted, nil
+}
+
+// encryptionOf returns the store that encrypts the objects of s, or nil.
+func encryptionOf(s Store) *encryptedStore {
+	switch s := s.(type) {
+	case *watchedStore:
+		return encryptionOf(s.Store)
+	case *undecidedStore:
+		return encryptionOf(s.chosen())
+	case *encryptedStore:
+		return s
+	}
+	return nil
 }
 
 // encryptedStore keeps each object in another store as an age file. Its callers see only
@@ -55,6 +73,9 @@ const mostFiles = 128
 // forReader returns a store in which further ranges of an object cost one request each. The
 // archiver does without, because it reads to learn what the store has now.
 func forReader(s Store) Store {
+	if u, ok := s.(*undecidedStore); ok {
+		s = u.chosen()
+	}
 	if e, ok := s.(*encryptedStore); ok {
 		return &encryptedStore{Store: e.Store, key: e.key, files: make(map[string]*vault.File)}
 	}
@@ -102,19 +123,45 @@ func (s *stream) ReadAt(p []byte, off int64) (int, error) {
 }
 
 func (s *encryptedStore) Get(ctx context.Context, name string, off, size int64) (io.ReadCloser, error) {
-	fetch := func(off, size int64) (io.ReadCloser, error) { return s.Store.Get(ctx, name, off, size) }
-	if size < 0 {
-		return s.key.File(name).Open(fetch, off, size) // no further range follows
+	file := s.key.File(name)
+	if size >= 0 { // further ranges may follow
+		file = s.file(name)
 	}
-	return s.file(name).Open(fetch, off, size)
+	r, err := file.Open(s.fetch(ctx, name), off, size)
+	return r, closedByKey(err)
 }
 
-func (s *encryptedStore) List(ctx context.Context, prefix string, each func(string, int64)) error {
-	return s.Store.List(ctx, prefix, func(name string, size int64) { each(name, vault.PlainSize(size)) })
+// opens returns nil if the key opens an object. It reads only the header.
+func (s *encryptedStore) opens(ctx context.Context, name string) error {
+	return closedByKey(s.key.File(name).Check(s.fetch(ctx, name)))
 }
 
-func (s *encryptedStore) ListRange(ctx context.Context, from, to string, each func(string, int64)) error {
-	return s.Store.ListRange(ctx, from, to, func(name string, size int64) { each(name, vault.PlainSize(size)) })
+func (s *encryptedStore) fetch(ctx context.Context, name string) vault.Fetch {
+	return func(off, size int64) (io.ReadCloser, error) { return s.Store.Get(ctx, name, off, size) }
+}
+
+// closedByKey marks the error for a wrong key of one object. That of the manifest stays as it is,
+// because no reader can go on without the manifest.
+func closedByKey(err error) error {
+	if errors.Is(err, vault.ErrKey) {
+		return closedError{err}
+	}
+	return err
+}
+
+func (s *encryptedStore) List(ctx context.Context, prefix string, each func(Entry)) error {
+	return s.Store.List(ctx, prefix, withPlainSizes(each))
+}
+
+func (s *encryptedStore) ListRange(ctx context.Context, from, to string, each func(Entry)) error {
+	return s.Store.ListRange(ctx, from, to, withPlainSizes(each))
+}
+
+func withPlainSizes(each func(Entry)) func(Entry) {
+	return func(e Entry) {
+		e.Size = vault.PlainSize(e.Size)
+		each(e)
+	}
 }
 
 func (s *encryptedStore) Verifies(ctx context.Context, size int64) bool {
@@ -162,6 +209,7 @@ func (s *encryptedStore) Load(ctx context.Context, name string, limit int64) ([]
 		b, err = s.openEnvelope(b)
 	} else {
 		b, err = s.decrypt(name, b)
+		err = closedByKey(err)
 	}
 	if err != nil {
 		return nil, "", fmt.Errorf("%s/%s: %w", s, name, err)

@@ -208,11 +208,11 @@ func (s *fileStore) Get(_ context.Context, name string, off, size int64) (io.Rea
 	return fileReader{io.NewSectionReader(f, off, size), f}, nil
 }
 
-func (s *fileStore) List(_ context.Context, prefix string, each func(string, int64)) error {
+func (s *fileStore) List(_ context.Context, prefix string, each func(Entry)) error {
 	return s.walk("", nameRange{prefix, prefix + "\xff"}, each)
 }
 
-func (s *fileStore) ListRange(_ context.Context, from, to string, each func(string, int64)) error {
+func (s *fileStore) ListRange(_ context.Context, from, to string, each func(Entry)) error {
 	return s.walk("", nameRange{from, to}, each)
 }
 
@@ -228,7 +228,7 @@ func (s *fileStore) Folders(_ context.Context, prefix string) ([]string, error) 
 }
 
 // walk calls each for the files below dir whose names are in a range.
-func (s *fileStore) walk(dir string, r nameRange, each func(string, int64)) error {
+func (s *fileStore) walk(dir string, r nameRange, each func(Entry)) error {
 	names, err := s.fs.ReadDir(s.path(dir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -249,7 +249,7 @@ func (s *fileStore) walk(dir string, r nameRange, each func(string, int64)) erro
 		case fi.IsDir():
 			err = errors.Join(err, s.walk(name, r, each))
 		case name >= r.from && !strings.HasSuffix(name, lockSuffix):
-			each(name, fi.Size())
+			each(Entry{Name: name, Size: fi.Size()})
 		}
 	}
 	return err

@@ -188,8 +188,8 @@ func (m *manifest) withoutPast(p *pager, own *history, before []log.Cursor, nowM
 func (a *Archiver) deleteForgotten(ctx context.Context) error {
 	// The objects of a lost page go too, because nothing proves that they are later than the point.
 	known := a.pages.allNames(a.man)
-	if a.pages.err != nil {
-		return a.pages.err
+	if err := cmp.Or(a.pages.err, a.pages.closed()); err != nil {
+		return err // the objects below such a page would look unused
 	}
 	f, strangers := a.own.Forgotten, a.man.strangers(a.own)
 	ours := func(name string) bool {
@@ -200,9 +200,9 @@ func (a *Archiver) deleteForgotten(ctx context.Context) error {
 	}
 
 	var names []string
-	err := a.o.Store.List(ctx, "", func(name string, _ int64) {
-		if ours(name) {
-			names = append(names, name)
+	err := a.o.Store.List(ctx, "", func(e Entry) {
+		if ours(e.Name) {
+			names = append(names, e.Name)
 		}
 	})
 	if err != nil {

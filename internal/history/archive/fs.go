@@ -245,8 +245,8 @@ func newFS(s Store, c *cache) *FS {
 // noManifest returns the error for a place without a manifest.
 func noManifest(ctx context.Context, s Store) error {
 	n := 0
-	err := s.List(ctx, "", func(name string, _ int64) {
-		if ours.MatchString(name) {
+	err := s.List(ctx, "", func(e Entry) {
+		if ours.MatchString(e.Name) {
 			n++
 		}
 	})
@@ -296,6 +296,14 @@ func (h *history) outline() ([]byte, error) {
 // TMPDIR, or nil. Readers of a directory take each unreadable file for damage, so they must ask
 // Outage before they trust their result.
 func (f *FS) Outage() error { return f.cache.failed() }
+
+// Closed returns the error for the first closed object that a reader has met, or nil.
+func (f *FS) Closed() error {
+	if err := f.cache.closed.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
 
 // Close releases what was fetched. REQUIRES: all files are closed.
 func (f *FS) Close() { f.release() }

@@ -283,7 +283,7 @@ type overtaken struct {
 	before func()
 }
 
-func (s *overtaken) List(ctx context.Context, prefix string, each func(name string, size int64)) error {
+func (s *overtaken) List(ctx context.Context, prefix string, each func(archive.Entry)) error {
 	s.before()
 	return s.Store.List(ctx, prefix, each)
 }

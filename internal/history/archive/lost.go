@@ -103,15 +103,15 @@ func (l *Lost) checkManifest() error {
 	}
 	l.version, l.head = version, m
 	l.id = hurt.ID
-	return p.err
+	return cmp.Or(p.err, p.closed())
 }
 
 // candidates returns the objects that may belong to the history. Without a head, those are all, and
 // the history is the one that began last.
 func (l *Lost) candidates() (all []unnamedObject, err error) {
-	err = l.store.List(l.ctx, "", func(name string, size int64) {
-		if _, from, ok := splitName(name); ok && name != manifestName && !strings.HasPrefix(name, pagesFolder) {
-			all = append(all, unnamedObject{name, size, from})
+	err = l.store.List(l.ctx, "", func(e Entry) {
+		if _, from, ok := splitName(e.Name); ok && e.Name != manifestName && !strings.HasPrefix(e.Name, pagesFolder) {
+			all = append(all, unnamedObject{e.Name, e.Size, from})
 		}
 	})
 	if l.head == nil {

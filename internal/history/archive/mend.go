@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"path"
 	"slices"
 	"time"
@@ -21,10 +22,16 @@ const checkEvery = time.Hour
 // inventory is the result of the last comparison of the manifest with a listing.
 type inventory struct {
 	lost     map[string]bool // objects that are missing, or have a wrong size
-	atMS     int64           // unix ms; 0 makes the next pass check
-	set      string          // the directory's newest requested snapshot set at that time
-	unmended bool            // mend has not dealt with this result yet
+	listed   listing
+	atMS     int64  // unix ms; 0 makes the next pass check
+	set      string // the directory's newest requested snapshot set at that time
+	unmended bool   // mend has not dealt with this result yet
 }
+
+// listing has the entries of a listing by their names.
+type listing map[string]Entry
+
+func (l listing) add(e Entry) { l[e.Name] = e }
 
 func (v *inventory) isLost(o object) bool { return v.lost[o.Name] }
 
@@ -55,8 +62,8 @@ func (a *Archiver) checkIfDue(ctx context.Context) error {
 		return nil
 	}
 
-	sizes := make(map[string]int64)
-	if err := listUnpaged(ctx, a.o.Store, a.man, func(name string, size int64) { sizes[name] = size }); err != nil {
+	listed := make(listing)
+	if err := listUnpaged(ctx, a.o.Store, a.man, listed.add); err != nil {
 		return err
 	}
 
@@ -67,19 +74,20 @@ func (a *Archiver) checkIfDue(ctx context.Context) error {
 			objects = append(objects, h.objects()...)
 		}
 	}
-	lost, err := a.findLost(ctx, objects, sizes)
+	lost, err := a.findLost(ctx, objects, listed)
 	if err == nil {
-		a.checked = inventory{lost: lost, atMS: now, set: set, unmended: true}
+		a.checked = inventory{lost: lost, listed: listed, atMS: now, set: set, unmended: true}
 		a.read.atMS = 0
+		maps.DeleteFunc(a.tried, func(name string, _ error) bool { return listed[name] == Entry{} })
 	}
 	return err
 }
 
-// findLost returns the names of the objects that are missing or cut. sizes are those of a listing.
-func (a *Archiver) findLost(ctx context.Context, objects []object, sizes map[string]int64) (map[string]bool, error) {
+// findLost returns the names of the objects that are missing or cut.
+func (a *Archiver) findLost(ctx context.Context, objects []object, listed listing) (map[string]bool, error) {
 	lost := make(map[string]bool)
 	for _, o := range objects {
-		if sizes[o.Name] == o.Size || lost[o.Name] || isGuide(o) {
+		if listed[o.Name].Size == o.Size || lost[o.Name] || isGuide(o) {
 			continue
 		}
 
@@ -104,7 +112,7 @@ func hasSize(ctx context.Context, s Store, o object) (bool, error) {
 		err = errors.Join(err, r.Close())
 	}
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, ErrCorrupt) { // an encrypted object that is cut
-		return false, nil
+		return isClosed(err), nil
 	}
 	return n == 1, err
 }
@@ -222,6 +230,7 @@ func (a *Archiver) resend(ctx context.Context, o object, src io.ReaderAt) error 
 		return err
 	}
 	delete(a.checked.lost, o.Name)
+	a.noteWritten(o)
 	a.o.Logger.Warn("an object of the archive was missing or cut, and was sent again. Does a lifecycle rule delete "+
 		"objects?", "archive", a.o.Store.String(), "object", o.Name)
 	return nil

@@ -19,8 +19,8 @@ const cachedPages = 16
 
 // pager reads the pages of an archive. It is for one goroutine.
 //
-// Its methods go on without a page that can't be read. If the page is missing or damaged, lost says
-// so. Any other failure sets err, and all results since then are void.
+// Its methods go on without a page that can't be read. If the page is missing, damaged or closed,
+// lost says so. Any other failure sets err, and all results since then are void.
 type pager struct {
 	ctx   context.Context
 	store Store
@@ -55,6 +55,17 @@ func (p *pager) losses() (all []error) {
 	return all
 }
 
+// closed returns the error for a page that is closed, or nil. Such a page counts as lost, but
+// nothing may be deleted or rebuilt because of it.
+func (p *pager) closed() error {
+	for _, err := range p.losses() {
+		if isClosed(err) {
+			return err
+		}
+	}
+	return nil
+}
+
 // read returns the part of a page that a reference stands for, or nil.
 func (p *pager) read(ref *pageRef) *page {
 	var pg *page
@@ -80,6 +91,9 @@ func (p *pager) fetch(ref *pageRef) (pg *page) {
 		pg, err = decodePage(b, ref)
 	} else if !errors.Is(err, os.ErrNotExist) && !errors.Is(err, ErrCorrupt) {
 		p.err = err
+		return nil
+	} else if isClosed(err) {
+		p.lost[ref.Name] = err
 		return nil
 	}
 	if err != nil {

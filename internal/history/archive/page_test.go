@@ -118,7 +118,7 @@ func TestPagesShrink(t *testing.T) {
 			l.sound()
 
 			var stored int64
-			must(t, l.store.List(t.Context(), "s", func(_ string, size int64) { stored += size }))
+			must(t, l.store.List(t.Context(), "s", func(e archive.Entry) { stored += e.Size }))
 			if st := l.a.Status(); stored != st.Bytes || st.Sets != 7 || len(namesWith(t, l.store, "pages/")) >= pages {
 				t.Errorf("%d bytes are stored: %+v\n%q", stored, st, names(t, l.store))
 			}

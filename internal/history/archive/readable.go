@@ -23,8 +23,8 @@ type lastRead struct {
 var errUnread = errors.New("the archive has not been read yet")
 
 // checkReadable reads from two objects that a restore of the newest state needs, if that is due.
-// Uploads and listings prove nothing about reads: a role may lack kms:Decrypt, and a key file the
-// key of older objects. A failure shows in the status, and stops no upload. h may be nil.
+// Uploads and listings prove nothing about reads: a role may lack kms:Decrypt. A failure shows in
+// the status, and stops no upload. h may be nil.
 func (a *Archiver) checkReadable(ctx context.Context, h *history) {
 	age := time.Duration(a.src.Now()-a.read.atMS) * time.Millisecond
 	isRecent := a.read.err == nil && age >= 0 && age < min(readIntervals*a.interval(), checkEvery)
@@ -35,13 +35,21 @@ func (a *Archiver) checkReadable(ctx context.Context, h *history) {
 	var err error
 	for _, o := range a.oldestAndNewest(h) {
 		switch failed := readStart(ctx, a.o.Store, o); {
-		case errors.Is(failed, fs.ErrNotExist) || errors.Is(failed, ErrCorrupt):
+		case errors.Is(failed, fs.ErrNotExist) || (errors.Is(failed, ErrCorrupt) && !isClosed(failed)):
 			a.checked.lost[o.Name], a.checked.unmended = true, true
 		case ctx.Err() != nil:
 			return
 		case failed != nil:
-			err = fmt.Errorf("a restore would fail, because this server can't read the archive: %w", failed)
+			err = failed
 		}
+	}
+	a.noteRead(err)
+}
+
+// noteRead records the result of a check that has read from objects.
+func (a *Archiver) noteRead(err error) {
+	if err != nil {
+		err = fmt.Errorf("a restore would fail, because this server can't read the archive: %w", err)
 	}
 	if err != nil && (a.read.err == nil || errors.Is(a.read.err, errUnread)) {
 		a.o.Logger.Error("the archive can't be read; uploads go on", "archive", a.o.Store.String(), "error", err)
@@ -50,12 +58,9 @@ func (a *Archiver) checkReadable(ctx context.Context, h *history) {
 }
 
 // oldestAndNewest returns the first and the last upload that the newest state of a history needs.
-// Keys and permissions change over time, so these two stand for the others.
+// Permissions change over time, so these two stand for the others.
 func (a *Archiver) oldestAndNewest(h *history) []object {
-	if n := len(h.Sets); n > 0 {
-		h = h.from(&h.Sets[n-1])
-	}
-	objects := slices.DeleteFunc(h.objects(), func(o object) bool { return isGuide(o) || a.checked.isLost(o) })
+	objects := slices.DeleteFunc(h.newest().objects(), func(o object) bool { return isGuide(o) || a.checked.isLost(o) })
 	if len(objects) == 0 {
 		return nil
 	}

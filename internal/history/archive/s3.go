@@ -76,7 +76,7 @@ func (s *s3Store) failed(op, name string, err error) error {
 	case "AccessDenied":
 		err = s.denied(err)
 	case "InvalidObjectState": // a lifecycle rule has moved the object to Glacier
-		err = fmt.Errorf("%w: %w", ErrCorrupt, err)
+		err = errCold
 	}
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		err = errCut // callers take these errors for an object that is too short, which is damage
@@ -125,20 +125,26 @@ func (s *s3Store) root() string {
 	return s.prefix + "/"
 }
 
-func (s *s3Store) List(ctx context.Context, prefix string, each func(string, int64)) error {
-	root := s.root()
-	below := minio.ListObjectsOptions{Prefix: root + prefix, Recursive: true}
+// entry describes a listed object. Of Amazon's storage classes, only these two always need a
+// RestoreObject before a read. GLACIER_IR does not.
+func (s *s3Store) entry(o *minio.ObjectInfo) Entry {
+	cold := o.StorageClass == "GLACIER" || o.StorageClass == "DEEP_ARCHIVE"
+	return Entry{Name: strings.TrimPrefix(o.Key, s.root()), Size: o.Size, Cold: cold}
+}
+
+func (s *s3Store) List(ctx context.Context, prefix string, each func(Entry)) error {
+	below := minio.ListObjectsOptions{Prefix: s.root() + prefix, Recursive: true}
 	for o := range s.client(ctx).ListObjects(ctx, s.bucket, below) {
 		if o.Err != nil {
 			return s.failed("listing", prefix, o.Err)
 		}
-		each(strings.TrimPrefix(o.Key, root), o.Size)
+		each(s.entry(&o))
 	}
 	return ctx.Err() // a list that was cancelled may end without an error of its own
 }
 
 // ListRange asks for short replies, because S3 can't be told where a listing ends.
-func (s *s3Store) ListRange(ctx context.Context, from, to string, each func(string, int64)) error {
+func (s *s3Store) ListRange(ctx context.Context, from, to string, each func(Entry)) error {
 	root := s.root()
 	after := minio.ListObjectsOptions{Prefix: root, StartAfter: root + from, MaxKeys: s3RangeKeys, Recursive: true}
 	for o := range s.client(ctx).ListObjectsIter(ctx, s.bucket, after) {
@@ -148,7 +154,7 @@ func (s *s3Store) ListRange(ctx context.Context, from, to string, each func(stri
 		case name >= to:
 			return nil
 		case name > from: // a server may ignore StartAfter, and sweep relies on the range
-			each(name, o.Size)
+			each(s.entry(&o))
 		}
 	}
 	return ctx.Err()

@@ -25,7 +25,7 @@ func TestRanges(t *testing.T) {
 			{"", "group-"}: all[:1], {"group-~", "shard-00/2"}: all[3:4], {"shard-00/2", "t/1"}: all[4:6], {"t/1", "~"}: all[6:],
 		} {
 			var got []string
-			must(t, s.ListRange(t.Context(), ends[0], ends[1], func(name string, _ int64) { got = append(got, name) }))
+			must(t, s.ListRange(t.Context(), ends[0], ends[1], func(e archive.Entry) { got = append(got, e.Name) }))
 			if !slices.Equal(got, want) {
 				t.Errorf("%s, %q: %q, want %q", s, ends, got, want)
 			}

@@ -2,6 +2,7 @@ package archive_test
 
 import (
 	"bytes"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -80,6 +81,66 @@ func (l *limits) find(r *http.Request) (limit string) {
 	}
 	l.met[limit]++
 	return limit
+}
+
+// putRate lets a bucket take two uploads in each of its seconds.
+type putRate struct {
+	second time.Duration
+
+	mu      sync.Mutex
+	taken   [2]time.Time // the last uploads, the older one first
+	refused int
+}
+
+// apply is a quirk for provider.
+func (p *putRate) apply(w http.ResponseWriter, r *http.Request) (answered bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	switch {
+	case r.Method != http.MethodPut: // has no limit
+	case time.Since(p.taken[0]) >= p.second:
+		p.taken = [2]time.Time{p.taken[1], time.Now()}
+	default:
+		p.refused++
+		refuse(w, http.StatusServiceUnavailable, "SlowDown")
+		return true
+	}
+	return false
+}
+
+// TestTwoUploadsASecond: only the pass that meets the limit first may fail, and the others publish
+// 4 MB with one upload for each shard.
+func TestTwoUploadsASecond(t *testing.T) {
+	tier.Long(t)
+	rate := &putRate{second: 100 * time.Millisecond}
+	archive.ShortenS3Second(t, rate.second)
+	var parts atomic.Int32
+	endpoint := provider(t, func(w http.ResponseWriter, r *http.Request) bool {
+		refused := rate.apply(w, r)
+		if !refused && r.Method == http.MethodPut && strings.Contains(r.URL.Path, ".seg.") {
+			parts.Add(1)
+		}
+		return refused
+	})
+	store := openStore(t, "s3://bucket/kevy?region=r&endpoint="+endpoint)
+	x := newAging(t, 16, 0)
+	e := x.s.E
+	a := archive.New(archive.Source{FS: e.FS(), Dir: e.DirAfter, ConsistentPoint: e.ConsistentPoint, Now: e.Now},
+		archive.Options{Store: store, StopTime: func() time.Duration { return 0 }})
+	_ = a.Pass(t.Context()) // may fail
+	must(t, a.Pass(t.Context()))
+
+	for range 2 {
+		for i := range 200 {
+			x.s.Clock.Advance(1)
+			x.s.Do(fmt.Sprintf("SET k%d %020000d", i, i))
+		}
+		parts.Store(0)
+		must(t, a.Pass(t.Context()))
+		if s := a.Status(); s.State != archive.StateOK || s.LagMS != 0 || parts.Load() > 16 {
+			t.Fatalf("after %d uploads: %+v", parts.Load(), s)
+		}
+	}
 }
 
 func TestOneWriteASecond(t *testing.T) {

@@ -59,7 +59,7 @@ func newestWholeSet(t *testing.T, s archive.Store, manifest []byte) (id string) 
 	}
 	must(t, json.NewDecoder(bytes.NewReader(manifest)).Decode(&m))
 	sizes := make(map[string]int64)
-	must(t, s.List(t.Context(), "", func(name string, size int64) { sizes[name] = size }))
+	must(t, s.List(t.Context(), "", func(e archive.Entry) { sizes[e.Name] = e.Size }))
 	for _, h := range m.Histories {
 		for _, set := range h.Snapshots {
 			if h.ID == m.Current && !slices.ContainsFunc(set.Files, func(o object) bool { return sizes[o.Name] != o.Size }) {

@@ -56,21 +56,21 @@ func (s *watchedStore) Get(ctx context.Context, name string, off, size int64) (i
 	return watchedObject{r, s}, nil
 }
 
-func (s *watchedStore) List(ctx context.Context, prefix string, each func(string, int64)) error {
+func (s *watchedStore) List(ctx context.Context, prefix string, each func(Entry)) error {
 	defer s.watch()()
 	return s.Store.List(ctx, prefix, s.watchList(each))
 }
 
-func (s *watchedStore) ListRange(ctx context.Context, from, to string, each func(string, int64)) error {
+func (s *watchedStore) ListRange(ctx context.Context, from, to string, each func(Entry)) error {
 	defer s.watch()()
 	return s.Store.ListRange(ctx, from, to, s.watchList(each))
 }
 
 // watchList counts each listed object as progress.
-func (s *watchedStore) watchList(each func(string, int64)) func(string, int64) {
-	return func(name string, size int64) {
+func (s *watchedStore) watchList(each func(Entry)) func(Entry) {
+	return func(e Entry) {
 		s.progress()
-		each(name, size)
+		each(e)
 	}
 }
 

@@ -32,7 +32,7 @@ type Status struct {
 	Err       error  // of the last pass, or of a transfer that hangs in the current one
 	History   int    // history that this server's directory continues; 0 if not known yet
 	Current   int    // history that is restored by default
-	Lost      int    // objects of the history that are missing or cut, and could not be sent again
+	Lost      int    // objects that are missing or cut and could not be sent again, and older closed ones
 	CheckedMS int64  // unix ms when the head was last compared with a listing
 	Standby   bool   // another server keeps the archive up to date
 	// Forgotten is the point before which the archive has nothing of this store; nil if there is none.
@@ -180,6 +180,10 @@ func (a *Archiver) noteManifest() {
 		a.o.Logger.Error("the archive is ambiguous", "archive", a.o.Store.String(), "error", v.cause)
 	}
 	forget, restoredMS := a.describeDeferred(h), a.restoredMS()
+	closed := 0
+	if h != nil {
+		closed = a.noteOlderClosed(h)
+	}
 
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -188,6 +192,11 @@ func (a *Archiver) noteManifest() {
 	s.man, s.own = a.man, h
 	s.store, s.forget = a.o.Store, forget
 	s.RestoredMS = restoredMS
+	if s.Encrypted && encryptionOf(a.o.Store) == nil {
+		s.Encrypted = false
+		a.o.Logger.Warn("the archive is not encrypted: it was begun without a key, and archive-key-file has an empty "+
+			"value. To encrypt it, begin at a new URL", "archive", a.o.Store.String())
+	}
 	if !s.KeepsVersions && a.o.Store.KeepsVersions() {
 		s.KeepsVersions = true
 		a.o.Logger.Warn("the bucket keeps old versions, so retention frees no space and erased values remain, "+
@@ -205,7 +214,7 @@ func (a *Archiver) noteManifest() {
 	s.History, s.Current = h.ID, a.man.Current
 	s.Standby = a.own == nil
 	all, paged := h.content().totals(), h.paged()[firstShard:]
-	s.Bytes, s.Lost = all.Bytes, len(a.lostObjects(h))+a.patrol.lost(h)
+	s.Bytes, s.Lost = all.Bytes, len(a.lostObjects(h))+a.patrol.lost(h)+closed
 	s.Segments = 0
 	for i := range h.Shards {
 		s.Segments += len(h.Shards[i].Segments) + int(paged[i].To-paged[i].From)

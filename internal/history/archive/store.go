@@ -25,9 +25,9 @@ type Store interface {
 	// If the object does not exist, the error is fs.ErrNotExist.
 	Get(ctx context.Context, name string, off, size int64) (io.ReadCloser, error)
 	// List calls each for every object whose name begins with prefix.
-	List(ctx context.Context, prefix string, each func(name string, size int64)) error
+	List(ctx context.Context, prefix string, each func(Entry)) error
 	// ListRange is List for the names after from and before to.
-	ListRange(ctx context.Context, from, to string, each func(name string, size int64)) error
+	ListRange(ctx context.Context, from, to string, each func(Entry)) error
 	// Folders returns the top folders whose names begin with prefix, without listing their objects.
 	Folders(ctx context.Context, prefix string) ([]string, error)
 	// Delete deletes an object. If there is none, it does nothing.
@@ -53,6 +53,13 @@ type Store interface {
 	Abandoned(ctx context.Context, before time.Time, wanted func(name string) bool) (removed int, err error)
 	// String returns the address of the store, without secrets.
 	String() string
+}
+
+// Entry is an object in a listing.
+type Entry struct {
+	Name string
+	Size int64
+	Cold bool // its storage class allows no reads
 }
 
 // ErrChanged is returned by Swap if another writer has changed the object.
@@ -112,6 +119,8 @@ func baseOf(s Store) Store {
 	case *watchedStore:
 		return baseOf(wrapper.Store)
 	case *encryptedStore:
+		return baseOf(wrapper.Store)
+	case *undecidedStore:
 		return baseOf(wrapper.Store)
 	}
 	return s

@@ -52,6 +52,7 @@ type storm struct {
 	servers []*stormServer
 	limits  *limits      // nil if the bucket has none
 	breaks  atomic.Int32 // so many of the next requests lose their connection
+	hurried *hurried     // nil unless stops time out
 
 	states    map[string][]int64 // stormServer.writes by digest
 	archived  map[int64]bool     // writes that have reached the archive
@@ -64,13 +65,13 @@ type storm struct {
 // and pages, and breaks connections. After each step a judge restores.
 func TestStorm(t *testing.T) {
 	tier.Long(t)
-	runStorm(t, *stormSteps, nil, false)
+	runStorm(t, *stormSteps, new(storm), false)
 }
 
 // TestStormWithKey has an encrypted archive, which gets a second key in the middle.
 func TestStormWithKey(t *testing.T) {
 	tier.Full(t)
-	runStorm(t, max(*stormSteps, 300), nil, true)
+	runStorm(t, max(*stormSteps, 300), new(storm), true)
 }
 
 // addKey adds a key to the key file. Each server uses it from its next start on.
@@ -97,22 +98,23 @@ func TestStormWithLimits(t *testing.T) {
 	tier.Full(t)
 	l := newLimits(20 * time.Millisecond)
 	archive.ShortenS3Second(t, l.second)
-	runStorm(t, max(*stormSteps, 300), l, false)
+	runStorm(t, max(*stormSteps, 300), &storm{limits: l}, false)
 	t.Log(l.met)
 	if len(l.met) < 5 {
 		t.Error("the storm has not met all limits")
 	}
 }
 
-func runStorm(t *testing.T, steps int, l *limits, encrypted bool) {
+// runStorm runs a storm that has only its limits, or is hurried.
+func runStorm(t *testing.T, steps int, s *storm, encrypted bool) {
 	archive.SmallPages(t)
-	s := &storm{
-		t: t, rng: rand.New(rand.NewPCG(*stormSeed, 9)), clock: &gate.Clock{MS: 1_800_000_000_000},
-		states: make(map[string][]int64), archived: make(map[int64]bool), seen: make(map[string]int), limits: l,
-	}
+	s.t, s.rng = t, rand.New(rand.NewPCG(*stormSeed, 9))
+	s.clock = &gate.Clock{MS: 1_800_000_000_000}
+	s.states, s.archived = make(map[string][]int64), make(map[int64]bool)
+	s.seen = make(map[string]int)
 	s.url = "s3://bucket/kevy?region=r&endpoint=" + provider(t, func(w http.ResponseWriter, r *http.Request) bool {
 		if s.breaks.Add(-1) < 0 {
-			return l != nil && l.apply(w, r)
+			return (s.limits != nil && s.limits.apply(w, r)) || (s.hurried != nil && s.hurried.apply(w, r))
 		}
 		if r.Method == http.MethodGet {
 			w.Header().Set("Last-Modified", time.Now().UTC().Format(http.TimeFormat))
@@ -177,6 +179,9 @@ func (s *storm) add(fs *crashfs.FS, writes []int64) *stormServer {
 // boot starts a server. The primary of a group begins as a replica, and is then promoted.
 func (s *storm) boot(x *stormServer) {
 	s.clock.Advance(5)
+	if s.hurried != nil {
+		s.prepareForStops(x)
+	}
 	x.open()
 	x.running = true
 	if x.group {
@@ -227,6 +232,9 @@ func (s *storm) step(x *stormServer) string {
 		s.boot(x)
 		return "boots without clients"
 	}
+	if s.hurried != nil && s.rng.IntN(5) == 0 {
+		return s.hurry(x)
+	}
 	switch s.rng.IntN(30) {
 	case 0:
 		must(s.t, x.a.Finish(s.t.Context()))
@@ -265,6 +273,9 @@ func (s *storm) step(x *stormServer) string {
 		}
 		return "is chosen"
 	case 10, 11, 12, 13:
+		if s.hurried != nil {
+			break // --before-damage keeps what each shard has, which need not be one state
+		}
 		return s.damage(x)
 	case 14, 15:
 		x.save()

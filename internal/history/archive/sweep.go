@@ -17,7 +17,7 @@ type unnamedObject struct {
 
 // listUnpaged lists the objects whose names are in the span of no page. Their number does not grow
 // with the archive's age. m may be nil.
-func listUnpaged(ctx context.Context, s Store, m *manifest, each func(name string, size int64)) error {
+func listUnpaged(ctx context.Context, s Store, m *manifest, each func(Entry)) error {
 	if m == nil || m.pages() == nil {
 		return s.List(ctx, "", each)
 	}
@@ -49,9 +49,9 @@ func (a *Archiver) findUnnamed(ctx context.Context, m *manifest) error {
 		known = m.names()
 	}
 	a.orphans = make(map[string]unnamedObject)
-	err := listUnpaged(ctx, a.o.Store, m, func(name string, size int64) {
-		if plain, from, ok := splitName(name); ok && !known[name] {
-			a.orphans[plain] = unnamedObject{name, size, from}
+	err := listUnpaged(ctx, a.o.Store, m, func(e Entry) {
+		if plain, from, ok := splitName(e.Name); ok && !known[e.Name] {
+			a.orphans[plain] = unnamedObject{e.Name, e.Size, from}
 		}
 	})
 	if err != nil || m != nil || len(a.orphans) == 0 {
@@ -91,9 +91,9 @@ func (a *Archiver) sweep(ctx context.Context) error {
 
 	known := a.man.names()
 	var old []string
-	err := listUnpaged(ctx, a.o.Store, a.man, func(name string, _ int64) {
-		if !known[name] && a.isStale(name) {
-			old = append(old, name)
+	err := listUnpaged(ctx, a.o.Store, a.man, func(e Entry) {
+		if !known[e.Name] && a.isStale(e.Name) {
+			old = append(old, e.Name)
 		}
 	})
 	if err == nil {

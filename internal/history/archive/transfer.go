@@ -40,6 +40,7 @@ func (a *Archiver) upload(
 		}
 		return a.send(ctx, o, src)
 	})
+	a.noteWritten(o)
 	return o, err
 }
 

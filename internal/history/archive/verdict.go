@@ -68,16 +68,27 @@ func (a *Archiver) judge(h *history) verdict {
 		return verdict{StateFailing, errors.New("a restore would fail: a log segment was damaged on the server's disk " +
 			"before it was sent. BGSAVE leads past it")}
 	}
+
+	if err := a.firstClosed(h.newest().objects()); err != nil {
+		return verdict{StateFailing, fmt.Errorf("a restore would fail: %w", err)}
+	}
+	if a.own != nil && len(a.untried(h.newest())) > 0 {
+		return verdict{StatePending, errUnread}
+	}
 	return verdict{state: StateOK}
+}
+
+// newest returns the part of a history that its newest state needs.
+func (h *history) newest() *history {
+	if n := len(h.Sets); n > 0 {
+		return h.from(&h.Sets[n-1])
+	}
+	return h
 }
 
 // needsDamagedSegment reports whether a damaged segment lies after the newest snapshot set.
 func (h *history) needsDamagedSegment() bool {
-	rest := h
-	if n := len(h.Sets); n > 0 {
-		rest = h.from(&h.Sets[n-1])
-	}
-	return slices.ContainsFunc(rest.Shards, func(p shardPart) bool {
+	return slices.ContainsFunc(h.newest().Shards, func(p shardPart) bool {
 		return slices.ContainsFunc(p.Segments, func(g segment) bool { return g.Damaged })
 	})
 }

@@ -11,24 +11,25 @@ import (
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/history/archive/vault"
 	"github.com/kevydb/kevy/internal/history/predecessor"
 )
 
 // OpenGroups opens the histories of all groups if a place is the archive of a cluster. Any other
 // place is that of one group. It refuses and waits as OpenAt does, for a time or the newest state.
-// Call done after the last use of the sources.
+// Call done after the last use of the sources. unread is as for Catalogs.
 func OpenGroups(
 	ctx context.Context, place string, p history.Point, say func(string),
-) (sources []history.Source, done func(), err error) {
+) (sources []history.Source, unread []string, done func(), err error) {
 	place = Resolve(place)
 	url, id, err := archive.SplitHistory(place)
 	if !IsURL(place) || id != 0 || err != nil || checkReadable(place) != nil { // Open reports what is wrong
 		src, done, err := Open(ctx, place)
-		return []history.Source{src}, done, err
+		return []history.Source{src}, nil, done, err
 	}
-	urls, catalogs, err := Catalogs(ctx, url)
+	urls, catalogs, unread, err := Catalogs(ctx, url)
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, nil, err
 	}
 
 	var all []predecessor.Place
@@ -37,46 +38,64 @@ func OpenGroups(
 		found, err := openGroup(ctx, urls[i], c, p, &w)
 		if err != nil {
 			closeAll(all)
-			return nil, nil, err
+			return nil, nil, nil, err
 		}
 		all = append(all, found...)
 		for _, h := range found {
-			h.Source.Spare = h.Source.Spare || (urls[i] == url && len(urls) > 1)
+			h.Source.Spare = h.Source.Spare || (urls[i] == url && len(urls)+len(unread) > 1)
 			sources = append(sources, h.Source)
 		}
 	}
-	return sources, func() { closeAll(all) }, nil
+	return sources, unread, func() { closeAll(all) }, nil
 }
 
 // Catalogs describes the archives of a cluster's groups below a URL, and the one at the URL itself.
-func Catalogs(ctx context.Context, url string) (urls []string, catalogs []*archive.Catalog, err error) {
+//
+// The folder of a removed group may have a key that was retired since, and only older states need
+// it. So unread names the archives that the key does not open, unless it opens none.
+func Catalogs(
+	ctx context.Context, url string,
+) (urls []string, catalogs []*archive.Catalog, unread []string, err error) {
+	places, err := archivesAt(ctx, url)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+
+	var wrongKey error
+	for _, place := range places {
+		switch c, err := readCatalog(ctx, place); {
+		case errors.Is(err, vault.ErrKey):
+			wrongKey, unread = err, append(unread, "an archive is left out: "+err.Error())
+		case err != nil:
+			return nil, nil, nil, err
+		default:
+			urls, catalogs = append(urls, place), append(catalogs, c)
+		}
+	}
+	if len(catalogs) == 0 {
+		return nil, nil, nil, wrongKey
+	}
+	return urls, catalogs, unread, nil
+}
+
+// archivesAt returns the URLs of the archives that Catalogs describes. There is at least one.
+func archivesAt(ctx context.Context, url string) (urls []string, err error) {
 	store, err := archive.Open(ctx, url)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	groups, err := archive.Groups(ctx, store)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	for _, group := range groups {
 		urls = append(urls, archive.GroupURL(url, group))
 	}
 	atTop, err := archive.Exists(ctx, store)
-	if err != nil {
-		return nil, nil, err
-	}
 	if atTop || len(groups) == 0 {
 		urls = append(urls, url)
 	}
-
-	for _, place := range urls {
-		c, err := readCatalog(ctx, place)
-		if err != nil {
-			return nil, nil, err
-		}
-		catalogs = append(catalogs, c)
-	}
-	return urls, catalogs, nil
+	return urls, err
 }
 
 // openGroup opens the histories in one group's folder that a restore of the cluster may use.
@@ -125,6 +144,9 @@ func openGroup(
 func openFolders(ctx context.Context, url, group string) (all []predecessor.Place, err error) {
 	for _, place := range []string{archive.GroupURL(url, group), url} {
 		found, err := openIfExists(ctx, place)
+		if errors.Is(err, vault.ErrKey) && len(all) > 0 {
+			break // the first group has left its archive with a key that was retired since
+		}
 		if err != nil {
 			closeAll(all)
 			return nil, err

@@ -52,7 +52,7 @@ func Of(fsys *archive.FS, dir string, err error) (history.Source, func(), error)
 	src := history.Source{
 		FS: fsys, Dir: dir, Notes: fsys.Notes, Doubtful: fsys.Unproven, Joints: fsys.Joints, CutMS: fsys.CutMS,
 		Shared: fsys.Shared, Superseded: fsys.Superseded, Outage: fsys.Outage, HistoryID: fsys.ID,
-		FromMS: fsys.FromMS, Damage: fsys.Damage,
+		FromMS: fsys.FromMS, Damage: fsys.Damage, Closed: fsys.Closed,
 		Excerpt: func(n history.Need) (vfs.FS, bool, error) { return fsys.Excerpt(archive.Need(n)) },
 	}
 	if fsys.Origin != nil {

@@ -182,7 +182,7 @@ var archiveGroup = group{
 			func(x *Sample) bool { return x.Archive.State == archive.StateOK }),
 		flag("archive_ambiguous", "1 if a person must choose among the archive's histories.",
 			func(x *Sample) bool { return x.Archive.State == archive.StateAmbiguous }),
-		gauge("archive_lost_objects", "Objects that are missing or cut, and that the server could not send again.",
+		gauge("archive_lost_objects", "Objects that the server could not send again, and older ones that it can't read.",
 			func(x *Sample) int { return x.Archive.Lost }),
 		flag("archive_cleanup_failing", "1 if objects that the archive no longer needs can't be deleted.",
 			func(x *Sample) bool { return x.Archive.CleanupErr != nil }),

@@ -60,7 +60,16 @@ func archiveFlags(url string, more ...string) []string {
 
 func start(t testing.TB, dir, url string, flags ...string) *server {
 	t.Helper()
-	p := proc.StartIn(t, dir, archiveFlags(url, flags...)...)
+	binary, err := proc.Kevy()
+	must(t, err)
+	return startBinary(t, binary, dir, url, flags...)
+}
+
+func startBinary(t testing.TB, binary, dir, url string, flags ...string) *server {
+	t.Helper()
+	p, err := proc.StartBinary(binary, dir, archiveFlags(url, flags...)...)
+	must(t, err)
+	t.Cleanup(func() { p.KillAndCheck(t) })
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Log(p.Log())

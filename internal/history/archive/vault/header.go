@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"strconv"
 	"strings"
@@ -49,18 +50,44 @@ func hashOf(name string) string {
 	return base64.RawStdEncoding.EncodeToString(sum[:])
 }
 
-// label has the arguments of the stanza that the package comment describes.
-type label []string
-
-func newLabel(name string, size int64, identities int) label {
-	l := label{hashOf(name), strconv.FormatInt(size, 10)}
-	used := fixedBytes + identities*identityBytes + len("-> "+labelType+" "+strings.Join(l, " ")+" \n\n")
-	return append(l, strings.Repeat("-", headerBytes-used))
+// sumOf returns the checksum of the stanzas for the identities, as the label has it.
+func sumOf(stanzas []*age.Stanza) string {
+	sum := crc32.NewIEEE()
+	for _, s := range stanzas {
+		if s.Type != labelType {
+			fmt.Fprintln(sum, s.Type, s.Args, s.Body)
+		}
+	}
+	return fmt.Sprintf("%08x", sum.Sum32())
 }
 
-// Wrap implements age.Recipient. The stanza has nothing of the file's key.
-func (l label) Wrap([]byte) ([]*age.Stanza, error) {
-	return []*age.Stanza{{Type: labelType, Args: l}}, nil
+// The arguments of the label, which the package comment describes.
+const (
+	labelHash = iota
+	labelSize
+	labelSum // the padding, in a file without a checksum
+	labelPadding
+)
+
+// labelWriter is the identities of a key as one recipient. It adds the label of an object.
+type labelWriter struct {
+	identities []*age.X25519Identity
+	name       string
+	size       int64
+}
+
+// Wrap implements age.Recipient. The label has nothing of the file's key.
+func (w labelWriter) Wrap(fileKey []byte) (all []*age.Stanza, err error) {
+	for _, identity := range w.identities {
+		stanzas, err := identity.Recipient().Wrap(fileKey)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, stanzas...)
+	}
+	label := []string{hashOf(w.name), strconv.FormatInt(w.size, 10), sumOf(all)}
+	used := fixedBytes + len(all)*identityBytes + len("-> "+labelType+" "+strings.Join(label, " ")+" \n\n")
+	return append(all, &age.Stanza{Type: labelType, Args: append(label, strings.Repeat("-", headerBytes-used))}), nil
 }
 
 // Encrypt returns the file for an object with a name, whose size bytes come from plain.
@@ -69,11 +96,7 @@ func (k *Key) Encrypt(name string, plain io.Reader, size int64) (io.Reader, erro
 	if err != nil {
 		return nil, err
 	}
-	var recipients []age.Recipient
-	for _, identity := range identities {
-		recipients = append(recipients, identity.Recipient())
-	}
-	return age.EncryptReader(plain, append(recipients, newLabel(name, size, len(identities)))...)
+	return age.EncryptReader(plain, labelWriter{identities, name, size})
 }
 
 // header is the header of a file that a key has opened.
@@ -86,11 +109,13 @@ type header struct {
 // labelReader is the identities of a key as one. It notes the label of the header that it sees.
 type labelReader struct {
 	identities []*age.X25519Identity
-	label      label
+	label      []string
+	sum        string // of the other stanzas
 }
 
 // Unwrap implements age.Identity.
 func (r *labelReader) Unwrap(stanzas []*age.Stanza) ([]byte, error) {
+	r.sum = sumOf(stanzas)
 	for _, s := range stanzas {
 		if s.Type == labelType {
 			r.label = s.Args
@@ -118,14 +143,26 @@ func (k *Key) readHeader(name string, file io.Reader) (*header, error) {
 	fileKey, err := age.DecryptHeader(h.bytes, r)
 	switch {
 	case errors.Is(err, age.ErrIncorrectIdentity):
-		return nil, fmt.Errorf("%w: %s has the wrong key for %s: add the key with which that was written",
-			ErrKey, k.path, name)
+		return nil, k.whyNoIdentityFits(name, r)
 	case err != nil: // age would quote the bytes, which may be a plain archive's values
 		return nil, errors.New("it has no valid age header")
-	case len(r.label) < 2 || r.label[0] != hashOf(name):
+	case len(r.label) <= labelSize || r.label[labelHash] != hashOf(name):
 		return nil, errors.New("it was written as another object")
 	}
-	size, err := strconv.ParseUint(r.label[1], 10, 56)
+	size, err := strconv.ParseUint(r.label[labelSize], 10, 56)
 	h.size, h.fileKey = int64(size), age.NewInjectedFileKeyIdentity(fileKey)
 	return h, err
+}
+
+// whyNoIdentityFits tells a wrong key from damage. To age, a changed byte in the stanza of our
+// identity makes it the stanza of another one.
+func (k *Key) whyNoIdentityFits(name string, r *labelReader) error {
+	wrong := fmt.Errorf("%w: %s has the wrong key for %s: add the key with which that was written", ErrKey, k.path, name)
+	switch {
+	case len(r.label) == labelPadding:
+		return fmt.Errorf("%w. If there is no other key, the object's header is damaged", wrong)
+	case len(r.label) > labelPadding && r.label[labelSum] == r.sum:
+		return wrong
+	}
+	return errors.New("its header has a wrong checksum")
 }

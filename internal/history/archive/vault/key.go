@@ -24,6 +24,9 @@ const (
 // Key is a file of age identities. It is read once, when it is first needed, so a running server
 // does not depend on the file. It is safe for concurrent use.
 type Key struct {
+	// Optional says that an archive which was begun without a key may go on without one.
+	Optional bool
+
 	path       string
 	identities func() ([]*age.X25519Identity, error)
 }
@@ -33,7 +36,8 @@ func KeyFile(path string) *Key {
 	if path == "" {
 		return nil
 	}
-	return &Key{path, sync.OnceValues(func() ([]*age.X25519Identity, error) { return readIdentities(path) })}
+	read := func() ([]*age.X25519Identity, error) { return readIdentities(path) }
+	return &Key{path: path, identities: sync.OnceValues(read)}
 }
 
 // Check reads the file, and returns why it can't be used. A nil key passes.

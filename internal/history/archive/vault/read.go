@@ -46,6 +46,17 @@ func (f *File) Open(fetch Fetch, off, size int64) (_ io.ReadCloser, err error) {
 	return r, nil
 }
 
+// Check returns nil if the key opens the file. It reads only the header. Its errors are those of
+// Open.
+func (f *File) Check(fetch Fetch) error {
+	r := &reader{file: f, source: source{fetch: fetch}}
+	r.source.seek(0, headerBytes)
+	if _, err := f.key.readHeader(f.name, &r.source); err != nil {
+		return errors.Join(r.explain(err), r.Close())
+	}
+	return r.Close()
+}
+
 // reader is an open range of a plaintext.
 type reader struct {
 	file   *File

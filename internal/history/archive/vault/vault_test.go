@@ -123,6 +123,18 @@ func TestDamageAndWrongKey(t *testing.T) {
 	}
 }
 
+func TestChangedHeaderIsNoWrongKey(t *testing.T) {
+	key := keyOf(t, newSecret(t))
+	_, good := encrypt(t, key, "a", 10)
+	for at := range headerBytes {
+		bad := &stored{bytes: bytes.Clone(good.bytes)}
+		bad.bytes[at] ^= 1
+		if _, err := bad.read(key.File("a"), 0, -1); !errors.Is(err, log.ErrCorrupt) || errors.Is(err, ErrKey) {
+			t.Errorf("byte %d: %v", at, err)
+		}
+	}
+}
+
 func TestKeyFiles(t *testing.T) {
 	secret := newSecret(t)
 	for text, want := range map[string]string{
