@@ -46,7 +46,7 @@ func TestChartVariables(t *testing.T) {
 }
 
 func TestChartWithAnArchiveKey(t *testing.T) {
-	manifests := render(t, production, "--set=archive.existingKeySecret=backup-key")
+	manifests := render(t, production)
 	if got := valuesOf(podsOf(t, manifests), "KEVY_ARCHIVE_KEY_FILE"); !slices.Contains(got, "/archive-key/key") {
 		t.Errorf("the key files are %q", got)
 	}

@@ -3,6 +3,7 @@
 #   kevy-users  the keys default, app and relay, each with a password
 #   kevy-tls    the keys server.crt, server.key and ca.crt
 #   kevy-s3     the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY
+#   kevy-backup the key "key", with a file of kevy archive keygen. Keep a copy outside the cluster
 replica: {enabled: true}
 auth:
   usersExistingSecret: kevy-users
@@ -13,6 +14,7 @@ tls: {enabled: true, existingSecret: kevy-tls}
 archive:
   url: "s3://bucket/kevy?region=eu-west-1"
   existingSecret: kevy-s3
+  existingKeySecret: kevy-backup
   lockTime: 7d
   restoreOnStart: true # takes effect without replica.enabled: a node of a group copies its primary
 relays:
