@@ -60,9 +60,12 @@ func TestBusyShardSendsEachByteOnce(t *testing.T) {
 func TestCostOfAMonth(t *testing.T) {
 	tier.Full(t)
 	for _, load := range []struct{ shards, perHour, hours, mbit int }{
-		{2, 1, 48, 100}, {16, 1, 48, 100},
-		{2, 3_600_000, 1, 100}, {16, 3_600_000, 2, 100},
-		{2, 3_600_000, 1, 10}, {16, 3_600_000, 2, 10},
+		{2, 1, 48, 100},
+		{16, 1, 48, 100},
+		{2, 3_600_000, 1, 100},
+		{16, 3_600_000, 2, 100},
+		{2, 3_600_000, 1, 10},
+		{16, 3_600_000, 2, 10},
 	} {
 		name := fmt.Sprintf("%d shards, %d writes an hour, %d Mbit", load.shards, load.perHour, load.mbit)
 		t.Run(name, func(t *testing.T) {

@@ -53,8 +53,8 @@ func (a *Archiver) firstClosed(objects []object) error {
 func (a *Archiver) noteOlderClosed(h *history) int {
 	older := slices.DeleteFunc(h.objects(), func(o object) bool { return a.whyClosed(o) == nil })
 	if len(older) > 0 {
-		newest := h.newest().objects()
-		older = slices.DeleteFunc(older, func(o object) bool { return slices.Contains(newest, o) })
+		newest := (&manifest{Histories: []history{*h.newest()}}).names()
+		older = slices.DeleteFunc(older, func(o object) bool { return newest[o.Name] })
 	}
 	if len(older) > a.warnedOf {
 		a.warnOfClosed(len(older), a.firstClosed(older))

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/archive"
@@ -165,6 +166,33 @@ func TestHoleOfAnotherKey(t *testing.T) {
 		t.Errorf("with both keys: %+v", s)
 	}
 	l.sound()
+}
+
+// TestClosedEnd: only the header of an empty segment could show that the directory continues the
+// history, and that header has the old key.
+func TestClosedEnd(t *testing.T) {
+	url := "file://" + t.TempDir()
+	old, next := newKey(t), newKey(t)
+	l := newLife(t, 1, openWith(t, url, old))
+	l.o.MaxAge = maxAge(24 * time.Hour) // so the archive gets empty segments too
+	l.restart()
+	l.fill(0, 10, "old")
+	must(t, l.s.E.Dir().EndSegments())
+	l.pass()
+	for _, keys := range [][]string{{old, next}, {next}} {
+		l.store = openWith(t, url, keys...)
+		l.restart()
+		l.s.Clock.Advance(1000)
+		l.s.Do("INCR " + l.keyOn(0, "n"))
+		l.pass()
+		if s := l.a.Status(); s.LagMS != 0 {
+			t.Fatalf("with %d keys: %+v", len(keys), s)
+		}
+	}
+
+	// The directory has begun a new history, which needs no object with the old key.
+	l.pass()
+	l.restoresNewest()
 }
 
 // TestClosedPages: the patrol counts what is closed among the pages, and nothing of it is deleted.

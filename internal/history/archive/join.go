@@ -131,10 +131,11 @@ func (a *Archiver) same(shard int, c log.Cursor, theirs func() (uint32, error)) 
 		return false, err
 	}
 
-	// A history with a damaged end is not continued: no restore could get past that place.
+	// A history with a damaged end is not continued: no restore could get past that place. A closed
+	// end can't show that the frames are the same.
 	sum, err := theirs()
 	if errors.Is(err, ErrCorrupt) {
-		a.o.Logger.Error("the newest part of the archive is damaged", "archive", a.o.Store.String(), "error", err)
+		a.o.Logger.Error("the newest part of the archive can't be read", "archive", a.o.Store.String(), "error", err)
 		return false, nil
 	}
 	return sum == own, err

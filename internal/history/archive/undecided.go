@@ -37,9 +37,9 @@ func followCluster(folder, top Store) {
 
 func (s *undecidedStore) Load(ctx context.Context, name string, limit int64) ([]byte, string, error) {
 	if s.decision.Load() == nil && path.Base(name) == manifestName {
-		b, _, err := s.Store.Load(ctx, name, limit)
+		b, version, err := s.Store.Load(ctx, name, limit)
 		if err != nil || b == nil {
-			return nil, "", err
+			return nil, version, err
 		}
 		if _, err := decodeManifest(b); err == nil {
 			s.decide(s.Store)

@@ -41,7 +41,7 @@ func awaitArchived(t *testing.T, n *group.Node) {
 func TestNewKeyForAGroup(t *testing.T) {
 	oldURL, oldKey := newArchive(t), newKey(t)
 	newURL, key := newArchive(t), newKey(t)
-	g := group.Start(t, group.Options{Flags: archiveFlags(oldURL, keyFlag, oldKey)})
+	g := group.Start(t, group.Options{Flags: archiveFlags(oldURL, keyFlag, oldKey, "--cluster-failover-time", "5s")})
 	changeKey := func(n *group.Node) {
 		n.Stop()
 		n.Flags = []string{"--archive-url", newURL, keyFlag, key}
@@ -83,6 +83,24 @@ func TestNewKeyForAGroup(t *testing.T) {
 	tool(t, 0, "verify", newURL, keyFlag, key)
 	contains(t, refuses(t, newURL, keyFlag, oldKey), "wrong key")
 	restores(t, early, oldURL, keyFlag, oldKey, "--time", then)
+}
+
+func TestNewKeyForACluster(t *testing.T) {
+	oldURL, oldKey := newArchive(t), newKey(t)
+	newURL, key := newArchive(t), newKey(t)
+	c := group.StartCluster(t, group.Options{Nodes: 1, Flags: archiveFlags(oldURL, keyFlag, oldKey)})
+	nodes := []*group.Node{c.Groups[0].Nodes[0], c.AddGroup("g2", 1).Nodes[0]}
+	nodes[0].Must("SET", "a", "v")
+	nodes[0].Must("SET", "b", "v")
+	tool(t, 0, "cluster", "rebalance", "--yes", "--addr", nodes[0].Addr())
+	for _, n := range nodes {
+		n.Stop()
+		n.Flags = []string{"--archive-url", newURL, keyFlag, key}
+		n.Start()
+		awaitArchived(t, n)
+	}
+	out := tool(t, 0, "restore", "--cluster", "--from", newURL, "--to", newDir(t), "--time", moment(), keyFlag, key)
+	contains(t, out, "Restored 2 keys")
 }
 
 // TestRemovedGroupWithAnOldKey: a second key was added to the file, and the first one removed.
@@ -200,12 +218,13 @@ func TestChangedHeader(t *testing.T) {
 			s.fillRandom(0, 300)
 			s.Save()
 			s.await("archive_snapshot_sets", "1")
-			want, sound := s.digest(), objectsIn(t, folderOf(url))
+			want, pattern := s.digest(), folderOf(url)+"/shard-*/*"
+			sound, _ := filepath.Glob(pattern)
 			s.fillRandom(300, 400)
 			must(t, s.Stop())
 
-			parts, _ := filepath.Glob(folderOf(url) + "/shard-*/*")
-			parts = slices.DeleteFunc(parts, func(name string) bool { return sound[name] != "" })
+			parts, _ := filepath.Glob(pattern)
+			parts = slices.DeleteFunc(parts, func(name string) bool { return slices.Contains(sound, name) })
 			for _, name := range parts {
 				b, err := os.ReadFile(name)
 				must(t, err)
