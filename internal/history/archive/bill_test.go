@@ -21,13 +21,14 @@ func (b bill) since(was bill) bill {
 	}
 }
 
-// checkTraffic checks the bill of a busy server that has written so many bytes of raw log.
-func (b bill) checkTraffic(t *testing.T, raw int64) {
+// checkTraffic checks the bill of a busy server that has written so many bytes of raw log. most
+// limits the ratio of its uploads to these.
+func (b bill) checkTraffic(t *testing.T, raw int64, most float64) {
 	t.Helper()
 	up, down := float64(b.uploaded-b.setBytes)/float64(raw), float64(b.bytes-b.uploaded)/float64(b.uploaded)
 	t.Logf("uploads are %.2f times the raw log, plus snapshots; downloads are %.2f%% of the uploads", up, 100*down)
-	if up < 1 || up > 1.3 || down > 0.02 {
-		t.Error("want 1 to 1.3 times, and at most 2%")
+	if up < 1 || up > most || down > 0.02 {
+		t.Errorf("want 1 to %.1f times, and at most 2%%", most)
 	}
 }
 
@@ -46,7 +47,7 @@ func TestBusyShardSendsEachByteOnce(t *testing.T) {
 		raw += x.rawBytes()
 		x.pass()
 	}
-	x.bucket.checkTraffic(t, raw)
+	x.bucket.checkTraffic(t, raw, 1.3)
 
 	was := x.bucket.bill
 	x.restore(history.Latest(), x.s.Clock.Now())
@@ -90,6 +91,7 @@ func measureMonth(x *aging, perHour, hours int, rate int64) {
 
 	was, wasBytes := x.bucket.bill, x.a.Status().Bytes
 	var raw int64
+	most := 1.3
 	for second, passedAt := 1, 0; second <= hours*3600; second++ {
 		x.s.Clock.Advance(1000)
 		for range perHour*second/3600 - perHour*(second-1)/3600 {
@@ -102,7 +104,11 @@ func measureMonth(x *aging, perHour, hours int, rate int64) {
 		// As Run does: a pass a minute after the last one, or earlier if a step of the log waits.
 		_, err := x.s.E.ConsistentPoint()
 		must(t, err)
-		if x.a.IsBacklogged(rate) || second == passedAt+60 || second == hours*3600 {
+		early := x.a.IsBacklogged(rate)
+		if early {
+			most = 1.4 // each pass sends the manifest, which also names more parts
+		}
+		if early || second == passedAt+60 || second == hours*3600 {
 			raw, passedAt = raw+x.rawBytes(), second
 			x.pass()
 		}
@@ -125,7 +131,7 @@ func measureMonth(x *aging, perHour, hours int, rate int64) {
 		raw*scale/1e6, (wasBytes+(x.bucket.size()-wasBytes)*scale)/1e6, b.uploaded*scale/1e6,
 		(b.bytes-b.uploaded)*scale/1e6, (b.writes-b.deletes)*scale, b.deletes*scale, b.reads*scale)
 	if isBusy {
-		b.checkTraffic(t, raw)
+		b.checkTraffic(t, raw, most)
 	}
 	if st := x.a.Status(); st.State != archive.StateOK || st.LagMS != 0 {
 		t.Errorf("%+v", st)
