@@ -29,7 +29,8 @@ func TestFallingIDsKeepShortChains(t *testing.T) {
 }
 
 func TestLongPatternIsCompiledOnce(t *testing.T) {
-	s, lib, source := New(Options{}), new(stringLib), strings.Repeat("%d", 200)
+	s, lib := New(Options{}), new(stringLib)
+	source := strings.Repeat("%d", 200)
 	_, err := s.Call(s.NewFunction(func(c *Call) int {
 		if first := lib.compiled(c, source); lib.compiled(c, source) != first {
 			t.Error("the pattern was compiled again")
