@@ -2,29 +2,11 @@ package jsonfield
 
 import (
 	"cmp"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"github.com/tidwall/gjson"
 )
-
-// Path has the names that lead to a member, the outermost first.
-type Path []string
-
-var plainName = regexp.MustCompile(`^[A-Za-z_]\w*$`)
-
-// String returns a path such as .price.net or .sizes."10.5". It is safe to print on a terminal.
-func (p Path) String() string {
-	var b strings.Builder
-	for _, name := range p {
-		if !plainName.MatchString(name) {
-			name = strconv.Quote(name)
-		}
-		b.WriteString("." + name)
-	}
-	return b.String()
-}
 
 // Equal reports whether two values are the same. Numbers must be spelled alike: a program that
 // expects 1 may fail on 1.0.

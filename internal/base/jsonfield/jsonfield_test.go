@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -92,5 +93,40 @@ func FuzzRebase(f *testing.F) {
 				t.Fatalf("%q has lost the change of %s", text, path)
 			}
 		})
+	})
+}
+
+func TestParsePath(t *testing.T) {
+	for text, want := range map[string]string{
+		".price": ".price", "price": ".price", ".price.net": ".price.net", `."a.b"`: `."a.b"`, `.["a.b"].c`: `."a.b".c`,
+		`.a["b"]`: ".a.b", "unit-price": `."unit-price"`, `."\ud83d\ude00\/"`: `."😀/"`, `."\xff".""`: `."\xff".""`,
+		".items[0].price": "error: .items is an array", ".a.b[]": "error: .a.b is an array",
+		"": "error: want names", ".": "error: want names", ".a..b": "error: want names", `."a`: "error: want names",
+		".a,.b": "error: want names", `."a"b`: "error: want names", strings.Repeat(".a", 99): "error: more than 65",
+	} {
+		path, err := ParsePath(" " + text + " ")
+		if part, fails := strings.CutPrefix(want, "error: "); fails && !strings.Contains(fmt.Sprint(err), part) {
+			t.Errorf("%q: %v, want %s", text, err, want)
+		} else if !fails && path.String() != want {
+			t.Errorf("%q: %s, %v, want %s", text, path, err, want)
+		}
+	}
+}
+
+// FuzzPath: whatever is accepted or printed is read back as the same path.
+func FuzzPath(f *testing.F) {
+	for _, text := range []string{".a.b", `."a.b"["c"]`, "<b>'\"", "\xff\x00", `."\u2028"`, ".a[0]"} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		paths := []Path{{text, "a", text}}
+		if parsed, err := ParsePath(text); err == nil {
+			paths = append(paths, parsed)
+		}
+		for _, path := range paths {
+			if again, err := ParsePath(path.String()); err != nil || len(path) == 0 || !slices.Equal(again, path) {
+				t.Errorf("%q is printed as %s, and read as %q: %v", []string(path), path, []string(again), err)
+			}
+		}
 	})
 }
