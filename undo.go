@@ -51,6 +51,11 @@ type Undo struct {
 	// only the fields of a hash, and the members of a JSON object, whose values differ. So a bad value
 	// that others have saved again is repaired too. It implies MergeConflicts.
 	ByField bool
+	// OnlyFields takes the changes back only at these paths, such as ".price" or ".price.net", and
+	// keeps the rest of their work. The first step in a hash is its field. It creates and deletes no
+	// key, and changes no TTL. What it can't repair is in UndoResult.FirstOverwritten, with its cause.
+	// It implies ByField and Partial.
+	OnlyFields []string
 	// Partial undoes commands and transactions part by part, also if some of their parts stay.
 	Partial bool
 	// Count is the length of each list in the result. 0 means 20, and -1 means no limit.
@@ -97,6 +102,11 @@ type UndoResult struct {
 
 	Prefixes []UndoPrefix // in their order
 
+	// Paths counts, after a dry run, the fields that the selected changes have changed: up to 100,
+	// with the most keys first. Without ByField, the counts of over 1,000 keys come from a sample.
+	Paths        []UndoPath
+	PathsSampled bool
+
 	// UnknownNames are the clients and users that match nobody who has written in the span. If there
 	// are any, Writers has those who did, with the most changes first.
 	UnknownNames []string
@@ -116,7 +126,7 @@ type UndoPart struct {
 
 	Mergeable bool    // it is a conflict that MergeConflicts resolves
 	Merged    *string // what a merge gives; nil also for a conflict that is not mergeable
-	Cause     string  // of a conflict or a collision, as in the reply of PAST.UNDO
+	Cause     string  // why it stays or needs a check, as in the reply of PAST.UNDO
 	Detail    string  // the cause as a sentence
 }
 
@@ -125,6 +135,14 @@ type UndoPart struct {
 type UndoPrefix struct {
 	Prefix          string
 	Keys, Conflicts int64
+}
+
+// UndoPath counts the keys in which the selected changes have changed a field or a JSON member.
+type UndoPath struct {
+	Path     string // for Undo.OnlyFields
+	Keys     int64
+	From, To *string // the values of one such change; nil means that there was none
+	Same     bool    // all these changes have written that value
 }
 
 // UndoWriter is an author who has changed keys in the span of an undo.
@@ -202,6 +220,9 @@ func (u *Undo) request(db int) (req undo.Request, err error) {
 	if err := req.SetOrigin(u.Addresses, u.Cause); err != nil {
 		return req, failed("undoing changes", err)
 	}
+	if err := req.SetOnlyFields(u.OnlyFields); err != nil {
+		return req, failed("undoing changes", err)
+	}
 	since, err := u.Since.named()
 	if err != nil {
 		return req, err
@@ -234,7 +255,10 @@ func undoResult(r *undo.Result) *UndoResult {
 		KeptTransactions: r.KeptTransactions, CutTransactions: r.CutTransactions,
 		FirstKeys: undoParts(r.FirstKeys), FirstConflicts: undoParts(r.FirstConflicts),
 		FirstOverwritten: undoParts(r.FirstOverwritten), FirstCollisions: undoParts(r.FirstCollisions),
-		UnknownNames: r.UnknownNames,
+		UnknownNames: r.UnknownNames, PathsSampled: r.PathsSampled,
+	}
+	for _, p := range r.Paths {
+		result.Paths = append(result.Paths, UndoPath(p))
 	}
 	for _, p := range r.Prefixes {
 		result.Prefixes = append(result.Prefixes, UndoPrefix(p))

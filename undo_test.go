@@ -42,6 +42,26 @@ func TestUndoByField(t *testing.T) {
 	}
 }
 
+func TestUndoOnlyFields(t *testing.T) {
+	s := open(t, kevy.DefaultConfig().WithDir(t.TempDir()))
+	for _, text := range []string{`{"price":450,"stock":10}`, `{"price":0,"stock":9}`} {
+		if err := s.Set("p", []byte(text)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	plan, err := s.Undo(t.Context(), kevy.Undo{Command: "SET", DryRun: true})
+	if err != nil || len(plan.Paths) != 2 || *plan.Paths[0].From != "450" {
+		t.Fatalf("%+v, %v", plan, err)
+	}
+	if _, err := s.Undo(t.Context(), kevy.Undo{Command: "SET", OnlyFields: []string{".prize"}}); err == nil {
+		t.Error("a path that matches nothing is accepted")
+	}
+	r, err := s.Undo(t.Context(), kevy.Undo{Command: "SET", OnlyFields: []string{plan.Paths[0].Path}})
+	if p, _, _ := s.Get("p"); err != nil || string(p) != `{"price":450,"stock":9}` {
+		t.Errorf("p is %s after %+v, %v", p, r, err)
+	}
+}
+
 // TestUndo takes back a FLUSHALL, one database at a time, and then that undo.
 func TestUndo(t *testing.T) {
 	s := open(t, kevy.DefaultConfig().WithDir(t.TempDir()).WithShards(2))

@@ -41,6 +41,7 @@ type historyRow struct {
 // historyTool is a running kevy history.
 type historyTool struct {
 	*tool
+	before    []string // see keyBefore
 	server    client.Endpoint
 	options   []string // of PAST.ACTIVITY, without COUNT
 	count, db int
@@ -112,7 +113,7 @@ func (h *historyTool) run() int {
 			return h.fail(explainUnknown(err))
 		}
 		span := h.reach.spanText("", "")
-		effects := effectTexts(changes)
+		effects := effectTexts(changes, h.before)
 		if h.count > 0 && len(changes) >= h.count {
 			changes = changes[:h.count]
 			span = "Read only the newest changes. --count 0 lists all that the log has.\n"
@@ -281,6 +282,9 @@ func (h *historyTool) readLog(c *client.Conn, key string) ([]past.LogEntry, erro
 		page, err := respmap.Read[[]past.LogEntry](reply)
 		if err != nil || len(page) == 0 {
 			h.reach.add(c)
+			if err == nil && !h.json {
+				h.before = keyBefore(c, key, changes)
+			}
 			return changes, err
 		}
 		changes = append(changes, page...)

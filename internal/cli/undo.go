@@ -14,6 +14,7 @@ import (
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/activity"
+	"github.com/kevydb/kevy/internal/history/undo"
 )
 
 const undoHelp = `Usage: kevy undo [flags]
@@ -33,6 +34,8 @@ overwrite writes its former value. A transaction is undone whole or not at all.
 
 An application that saves whole objects writes a bad value again with each save. --by-field repairs
 such fields of JSON objects and hashes too, and keeps those that others have really changed.
+If a deploy has spoiled one field and has also done good work, --only-field .price repairs only that
+field. The plan counts the changes by path.
 The server finishes an undo even if this command is interrupted. --user is a filter; --login-user logs in.
 In a cluster --addr is any node, and all replica groups undo their part, each by itself.
 If --addr is a replica of kevy, the undo runs on its primary.
@@ -52,6 +55,7 @@ type undoTool struct {
 	dryRun, yes bool
 
 	accidents *activity.Review // of the first plan; nil before it
+	paths     []undo.PathCount // of the last plan
 
 	// span has --since and --until for a further undo of exactly the same changes.
 	span map[string]string
@@ -99,6 +103,8 @@ func defineUndo(t *tool) (check func() error, run func() int) {
 	q := &u.request
 	t.flags.StringVar(&q.onConflict, "on-conflict", keepConflicts, "`choice` for conflicts: keep, merge or overwrite")
 	t.flags.BoolVar(&q.byField, "by-field", false, "merge, and also repair the fields that others have only saved again")
+	t.flags.StringArrayVar(&q.onlyFields, "only-field", nil,
+		"repair only this `path` of hashes and JSON objects, such as .price; can be repeated")
 	t.flags.BoolVar(&q.partial, "partial", false, "also undo a transaction in part, if its other parts are conflicts")
 	t.flags.BoolVar(&u.dryRun, "dry-run", false, "only show what would change")
 	t.flags.BoolVarP(&u.yes, "yes", "y", false, "do not ask")
@@ -111,6 +117,13 @@ func defineUndo(t *tool) (check func() error, run func() int) {
 func (u *undoTool) check() (err error) {
 	q := &u.request
 	q.onConflict = strings.ToLower(q.onConflict)
+	if err := new(undo.Request).SetOnlyFields(q.onlyFields); err != nil {
+		return fmt.Errorf("--only-field: %w", err)
+	}
+	byField := "--by-field"
+	if q.onlyFields != nil {
+		q.byField, byField = true, "--only-field"
+	}
 	if q.byField && !u.flags.Changed("on-conflict") {
 		q.onConflict = mergeConflicts
 	}
@@ -129,7 +142,7 @@ func (u *undoTool) check() (err error) {
 	case !slices.Contains([]string{keepConflicts, mergeConflicts, overwriteConflicts}, q.onConflict):
 		return fmt.Errorf("--on-conflict %q: want keep, merge or overwrite", u.value("on-conflict"))
 	case q.byField && q.onConflict != mergeConflicts:
-		return fmt.Errorf("--by-field is a merge, so it does not go with --on-conflict %s", q.onConflict)
+		return fmt.Errorf("%s is a merge, so it does not go with --on-conflict %s", byField, q.onConflict)
 	case !selects && !picks:
 		return errors.New("say which changes to undo, with --since, --command or --id; kevy history finds them")
 	case u.json && !u.yes && !u.dryRun:
@@ -266,6 +279,7 @@ func (u *undoTool) review(target undoTarget) (code int, agreed bool) {
 		}
 		r := plan.report()
 		u.noteLeft(r)
+		u.paths = r.Paths
 		ends := u.dryRun || r.Keys == 0
 		if code := u.print(plan, func() []byte { return u.planText(plan, ends) }); code != exitOK || ends {
 			return code, false

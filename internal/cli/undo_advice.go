@@ -35,6 +35,8 @@ func (u *undoTool) conflictAdvice(r *undoReply) string {
 		next.onConflict, goal = u.request.onConflict, "undo the busy keys, once you have paused their writers"
 	case r.oldServer || u.request.onConflict == overwriteConflicts:
 		return ""
+	case u.request.onlyFields != nil:
+		return u.overwrittenAdvice(r)
 	case r.Conflicts == 0 && r.LostInCopy > 0:
 		next.onConflict = overwriteConflicts
 		return u.byFieldAdvice(r) + u.nextStep("bring back the values from before the resync, and lose later ones", next)
@@ -61,8 +63,8 @@ func (u *undoTool) byFieldAdvice(r *undoReply) string {
 	}
 	next := u.sameSpan()
 	next.onConflict, next.byField = mergeConflicts, true
-	return u.nextStep("repair "+r.estimated(r.Repairable, "key")+" in which others have only saved a bad value again",
-		next)
+	keys := estimated(r.Repairable, "key", r.Sampled)
+	return u.nextStep("repair "+keys+" in which others have only saved a bad value again", next)
 }
 
 // overwrittenAdvice says how to check what others have overwritten. It offers no further undo,
@@ -71,7 +73,7 @@ func (u *undoTool) overwrittenAdvice(r *undoReply) string {
 	if len(r.FirstOverwritten) == 0 {
 		return ""
 	}
-	first := r.FirstOverwritten[0]
+	first := undo.Spread(r.FirstOverwritten, 1)[0]
 	words := []string{first.Key}
 	if strings.HasPrefix(first.Key, "-") {
 		words = []string{"--", first.Key}

@@ -144,7 +144,8 @@ func (u *clusterUndo) plan() (undoAnswer, error) {
 		}
 	}
 	u.groups = groups
-	return u.addUp(groups), nil
+	sum := u.addUp(groups)
+	return sum, sum.CheckPaths()
 }
 
 // newerElsewhere returns the plan of a group whose newest command is not the one that is meant.

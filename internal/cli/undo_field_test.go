@@ -57,7 +57,7 @@ func TestHistoryShowsChangedFields(t *testing.T) {
 		{"HSET k a 2 c " + long + "y", "HSET k c: ..." + long[:20] + " -> ..." + long[:20] + "y"},
 	} {
 		changes = slices.Insert(changes, 0, past.LogEntry{Effect: strings.Fields(step[0])})
-		if got := effectTexts(changes)[0]; got != step[1] {
+		if got := effectTexts(changes, nil)[0]; got != step[1] {
 			t.Errorf("%s is shown as\n%s, want\n%s", step[0], got, step[1])
 		}
 	}

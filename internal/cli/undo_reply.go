@@ -32,14 +32,6 @@ func (r *undoReply) heading(isPlan bool) string {
 	return fmt.Sprintf("since  %s\nuntil  %s\n", r.Since, r.Until)
 }
 
-// estimated is counted for a number that may come from a sample.
-func (r *undoReply) estimated(n int64, noun string) string {
-	if r.Sampled {
-		return "about " + counted(n, noun)
-	}
-	return counted(n, noun)
-}
-
 func parseUndoReply(reply any) (*undoReply, error) {
 	result, err := respmap.Read[undo.Result](reply)
 	return &undoReply{Result: result, oldServer: respmap.Field(reply, "mergeable") == nil}, err
@@ -66,6 +58,7 @@ func sumOfReports(reports []*undoReply) undoReply {
 		sum.UnknownNames = slices.DeleteFunc(sum.UnknownNames, func(name string) bool {
 			return !slices.Contains(r.UnknownNames, name)
 		})
+		sum.addUnmatched(r.UnmatchedPaths, i == 0)
 	}
 
 	for _, prefix := range slices.Sorted(maps.Keys(prefixes)) {
@@ -82,6 +75,21 @@ func sumOfReports(reports []*undoReply) undoReply {
 	return sum
 }
 
+// addUnmatched keeps the unmatched paths that another group does not match either.
+func (r *undoReply) addUnmatched(other []undo.UnmatchedPath, isFirst bool) {
+	var both []undo.UnmatchedPath
+	for _, p := range other {
+		i := slices.IndexFunc(r.UnmatchedPaths, func(known undo.UnmatchedPath) bool { return known.Path == p.Path })
+		if i >= 0 {
+			p.Array = cmp.Or(p.Array, r.UnmatchedPaths[i].Array)
+		}
+		if i >= 0 || isFirst {
+			both = append(both, p)
+		}
+	}
+	r.UnmatchedPaths = both
+}
+
 // add adds the numbers and the parts of another report.
 func (r *undoReply) add(other *undoReply) {
 	r.Keys += other.Keys
@@ -91,6 +99,11 @@ func (r *undoReply) add(other *undoReply) {
 	r.Overwritten += other.Overwritten
 	r.Repairable += other.Repairable
 	r.Sampled = r.Sampled || other.Sampled
+	r.AddPaths(other.Paths)
+	r.MorePaths = r.MorePaths || other.MorePaths
+	r.PathsSampled = r.PathsSampled || other.PathsSampled
+	r.NotJSON += other.NotJSON
+	r.Outlived += other.Outlived
 	r.Superseded += other.Superseded
 	r.LostInCopy += other.LostInCopy
 	r.Returned += other.Returned

@@ -57,7 +57,8 @@ type undoRequest struct {
 	options    map[string]string   // those that have one value, by their names
 	lists      map[string][]string // those that have many values, or none
 	onConflict string
-	byField    bool // it counts only in a merge
+	byField    bool     // it counts only in a merge
+	onlyFields []string // they need byField
 	partial    bool
 	writeTo    []string // WRITETO and its companions, with their values
 }
@@ -84,6 +85,9 @@ func (q undoRequest) flags(more ...string) (words []string) {
 		} else if values, given := q.lists[s.option]; given {
 			words = appendOption(words, "--"+s.flag, values)
 		}
+	}
+	if q.onlyFields != nil {
+		return append(appendOption(words, "--only-field", q.onlyFields), more...)
 	}
 	if q.partial {
 		words = append(words, "--partial")
@@ -123,6 +127,9 @@ func (q undoRequest) args(dry bool) []string {
 	for _, name := range slices.Sorted(maps.Keys(q.lists)) {
 		args = appendOption(args, strings.ToUpper(name), q.lists[name])
 	}
+	if q.onlyFields != nil {
+		args = appendOption(args, "ONLYFIELD", q.onlyFields)
+	}
 	if q.onConflict != keepConflicts {
 		args = append(args, "ONCONFLICT", q.onConflict)
 	}
@@ -160,7 +167,7 @@ func (q undoRequest) send(c *client.Conn, dry bool) (*undoReply, error) {
 
 // newerOptions has the words at which an older server finds a syntax error, with their flags.
 var newerOptions = map[string]string{
-	"WRITETO": "--write-to", "WHOLE": "--whole", "BYFIELD": "--by-field",
+	"WRITETO": "--write-to", "WHOLE": "--whole", "BYFIELD": "--by-field", "ONLYFIELD": "--only-field",
 	"ONCONFLICT": "--on-conflict", "PARTIAL": "--partial", "CLIENT": "a repeated --client", "USER": "a repeated --user",
 	"ADDR": "--client-addr", "UNNAMED": "--unnamed", "EXACT": "--exact", "cause": "--cause", "EXCEPT": "--except-prefix",
 	"PREFIX": "a repeated --prefix", "KEY": "a repeated --only-key",
@@ -168,11 +175,12 @@ var newerOptions = map[string]string{
 
 // ask sends a request to one server. With --json, the reply has every conflict.
 func (u *undoTool) ask(c *client.Conn, q undoRequest, dry bool) (*undoReply, error) {
-	// Only the undo itself learns which keys of a Redis are busy.
-	const mostRemoteConflicts = "10000"
+	// Only the undo itself learns which keys of a Redis are busy. And after a merge, no dry run finds
+	// what it has left to others.
+	const mostOfAnUndo = "10000"
 	first := q
-	if u.json && !dry && q.writeTo != nil {
-		first = q.with("count", mostRemoteConflicts)
+	if u.json && !dry && (q.writeTo != nil || q.onConflict == mergeConflicts) {
+		first = q.with("count", mostOfAnUndo)
 	}
 	r, err := first.send(c, dry)
 	if err != nil || !u.json {

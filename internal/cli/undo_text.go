@@ -57,6 +57,7 @@ func (u *undoTool) planText(plan undoAnswer, last bool) []byte {
 		})
 	}
 	t.prefixes()
+	t.paths()
 	t.remarks(u.request.onConflict)
 	if t.oldServer {
 		t.WriteString("\n" + oldServerNote)
@@ -70,6 +71,9 @@ func (u *undoTool) planText(plan undoAnswer, last bool) []byte {
 	t.conflicts()
 	t.WriteString(u.leftText(t.undoReply))
 	t.earlierFlushes()
+	if last || !u.yes || u.redis.lacksFlag() {
+		t.WriteString(u.pathAdvice(t.undoReply))
+	}
 	if last || u.redis.lacksFlag() {
 		t.WriteString(u.advice(t.undoReply))
 	} else if !u.yes {
@@ -99,8 +103,9 @@ func (u *undoTool) resultText(result undoAnswer) []byte {
 		t.printf("Check %s: the application had gone on without the lost data.\n", counted(t.Collisions, "collision"))
 	}
 	if t.Overwritten > 0 {
-		t.printf("\nNot repaired: %s that others have overwritten since.\n", counted(t.Overwritten, "change"))
-		t.parts(t.FirstOverwritten, t.Overwritten, (*undoPart).nowAndBefore)
+		t.printf("\nNot repaired: %s.\n", counted(t.Overwritten, "change"))
+		t.overwritten()
+		t.WriteString(u.unrepairedAdvice(t.undoReply))
 	}
 	t.conflicts()
 	t.earlierFlushes()
@@ -200,9 +205,8 @@ func (t *undoText) remarks(onConflict string) {
 // overwrittenAndCollisions lists what a person has to check after a merge.
 func (t *undoText) overwrittenAndCollisions() {
 	if t.Overwritten > 0 {
-		t.printf("\n%s that others have overwritten since, and that the merge leaves to them:\n",
-			counted(t.Overwritten, "change"))
-		t.parts(t.FirstOverwritten, t.Overwritten, (*undoPart).nowAndBefore)
+		t.printf("\n%s that the undo can't repair:\n", counted(t.Overwritten, "change"))
+		t.overwritten()
 	}
 	if t.Collisions > 0 {
 		t.printf("\n%s to check, where the application has gone on without the lost data:\n",
@@ -212,6 +216,16 @@ func (t *undoText) overwrittenAndCollisions() {
 	if slices.ContainsFunc(t.FirstCollisions, func(p undo.Part) bool { return p.Cause == rules.CauseCounter }) {
 		t.WriteString(counterNote)
 	}
+}
+
+// overwritten lists what a merge does not repair, each with the value that the merge leaves.
+func (t *undoText) overwritten() {
+	t.parts(undo.Spread(t.FirstOverwritten, mostListed), t.Overwritten, func(p *undoPart) string {
+		if p.Cause == rules.CauseNotJSON {
+			return p.text(p.Merged) + p.reason()
+		}
+		return p.text(p.Merged) + ", was " + p.text(p.Former) + cmp.Or(p.reason(), "; somebody else has changed it since")
+	})
 }
 
 // conflicts lists the conflicts, each with what a merge would give or why it stays.
@@ -272,7 +286,7 @@ func (p *undoPart) text(value *string) string {
 		return "(none)"
 	case p.Kind == "member" && *value == "":
 		return "(present)"
-	case p.Path != "":
+	case p.Path != "" && *value != "":
 		return printable(*value) // JSON has its own quotes
 	}
 	return strconv.Quote(*value)
@@ -291,6 +305,14 @@ func (p *undoPart) reason() string {
 		}
 		return r
 	}, p.Detail)
+}
+
+// estimated is counted for a number that may come from a sample.
+func estimated(n int64, noun string, sampled bool) string {
+	if sampled {
+		return "about " + counted(n, noun)
+	}
+	return counted(n, noun)
 }
 
 // counted returns a number with a noun in the singular or plural.

@@ -66,7 +66,7 @@ var (
 		"since", "until", "command", "cause", "id", "db", "onconflict", "count", "newid",
 		"writeto", "writeuser", "writepassword",
 	}
-	undoLists = []string{"client", "user", "addr", "prefix", "key", "except"}
+	undoLists = []string{"client", "user", "addr", "prefix", "key", "except", "onlyfield"}
 	undoFlags = []string{"partial", "whole", "exact", "unnamed", "aftercopy", "byfield"}
 
 	undoOptions = slices.Concat(undoSingles, undoLists)

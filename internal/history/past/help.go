@@ -13,10 +13,12 @@ PAST.ACTIVITY [SINCE <point>] [UNTIL <point>] [PREFIX <prefix>] [COUNT <n>]
 PAST.UNDO [SINCE <point>] [UNTIL <point>] [CLIENT <name>]... [UNNAMED] [USER <name>]...
           [ADDR <address>]... [COMMAND <verb> [EXACT] | CAUSE EVICTED|COPY]
           [PREFIX <prefix> | KEY <key>]... [EXCEPT <prefix>]... [DB <n>]
-          [ONCONFLICT KEEP|MERGE|OVERWRITE] [BYFIELD] [WHOLE] [PARTIAL] [COUNT <n>] [DRYRUN]
+          [ONCONFLICT KEEP|MERGE|OVERWRITE] [BYFIELD] [ONLYFIELD <path>]...
+          [WHOLE] [PARTIAL] [COUNT <n>] [DRYRUN]
     Revert the matching changes and keep all others. Example: PAST.UNDO COMMAND FLUSHALL
     With MERGE, what others have written since is applied to the former values.
     BYFIELD also repairs the fields of JSON objects and hashes that others have only saved again.
+    ONLYFIELD .price repairs only that field, and keeps the rest of the matching changes.
 PAST.UNDO ID <id> [DRYRUN]
     Revert an undo.
 PAST.UNDO ... WRITETO <run-id> [WRITEUSER <user>] [WRITEPASSWORD <password>] [AFTERCOPY]

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"github.com/kevydb/kevy/internal/base/ascii"
+	"github.com/kevydb/kevy/internal/base/jsonfield"
 	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/history"
@@ -35,6 +36,9 @@ func ParseRequest(c *past.Client, args [][]byte) (req Request, err error) {
 	}
 	text := func(name string) string { return string(options[name]) }
 	req = Request{Clients: lists["client"], Users: lists["user"], ID: text("id"), NewID: text("newid"), MayUse: c.MayUseDB}
+	if err := req.SetOnlyFields(lists["onlyfield"]); err != nil {
+		return req, err
+	}
 	if err := cmp.Or(req.parseManner(options), req.parseWriteTo(options)); err != nil {
 		return req, err
 	}
@@ -71,8 +75,9 @@ func ParseRequest(c *past.Client, args [][]byte) (req Request, err error) {
 // parseManner reads the options that say how the changes are undone and reported: ONCONFLICT,
 // BYFIELD, PARTIAL, COUNT and DRYRUN.
 func (q *Request) parseManner(options map[string][]byte) error {
-	_, q.ByField = options["byfield"]
-	_, q.Partial = options["partial"]
+	_, byField := options["byfield"]
+	_, partial := options["partial"]
+	q.ByField, q.Partial = q.ByField || byField, q.Partial || partial
 	_, q.DryRun = options["dryrun"]
 	if word, given := options["onconflict"]; given {
 		names := []string{Keep: "keep", Merge: "merge", Overwrite: "overwrite"}
@@ -115,6 +120,22 @@ func (q *Request) SetOrigin(addrs []string, cause string) error {
 	return nil
 }
 
+// SetOnlyFields sets OnlyFields from its texts, and the options that it implies.
+func (q *Request) SetOnlyFields(texts []string) error {
+	if len(texts) > mostPaths {
+		return fmt.Errorf("an undo takes at most %d paths", mostPaths)
+	}
+	for _, text := range texts {
+		path, err := jsonfield.ParsePath(text)
+		if err != nil {
+			return err
+		}
+		q.OnlyFields = append(q.OnlyFields, path)
+		q.ByField, q.Partial = true, true
+	}
+	return nil
+}
+
 // SetKeys sets Prefixes, Keys and Except.
 func (q *Request) SetKeys(prefixes, keys, except []string) {
 	convert := func(texts []string) (list [][]byte) {
@@ -152,6 +173,6 @@ func syntaxError(c *past.Client, args [][]byte, at int) error {
 		}
 	}
 	return cmp.Or(hint, past.SyntaxAt(args[at],
-		"CLIENT, USER, ADDR, PREFIX, KEY or EXCEPT with a value; SINCE, UNTIL, COMMAND, CAUSE, ID, DB, ONCONFLICT "+
-			"or COUNT, each once and with a value; EXACT, UNNAMED, WHOLE, BYFIELD, PARTIAL or DRYRUN"))
+		"CLIENT, USER, ADDR, PREFIX, KEY, EXCEPT or ONLYFIELD with a value; SINCE, UNTIL, COMMAND, CAUSE, ID, DB, "+
+			"ONCONFLICT or COUNT, each once and with a value; EXACT, UNNAMED, WHOLE, BYFIELD, PARTIAL or DRYRUN"))
 }

@@ -9,17 +9,25 @@ import (
 	"github.com/kevydb/kevy/state"
 )
 
-// describe describes the part or the whole key of a finding.
-func describe(f rules.Finding) Part {
-	p := Part{Kind: "key", Mergeable: f.Mergeable, Cause: f.Cause, Detail: f.Detail(), Path: f.Path()}
-	found, former, merged := f.Values()
-	skip := 0
+// nameOf returns the part or the whole key of a finding, without its values.
+func nameOf(f rules.Finding) Part {
+	p := Part{Kind: "key", Mergeable: f.Mergeable, Cause: f.Cause, Path: f.Path()}
 	if id := f.Part(); id != nil && *id == rules.TTLPart {
 		p.Kind = "ttl"
 	} else if id != nil {
 		p.Kind, p.Name = string(history.KindOfParts(id.Type)), id.Name
+	}
+	return p
+}
+
+// describe describes the part or the whole key of a finding.
+func describe(f rules.Finding) Part {
+	p, skip := nameOf(f), 0
+	found, former, merged := f.Values()
+	if p.Kind != "key" && p.Kind != "ttl" {
 		skip = sameStart(found, former, merged)
 	}
+	p.Detail = f.Detail()
 	p.Found = describeValue(p.Kind, found, skip)
 	p.Former = describeValue(p.Kind, former, skip)
 	p.Merged = describeValue(p.Kind, merged, skip)

@@ -30,7 +30,8 @@
 //  2. replay.go builds the keys as they were before the first matching frame, and folds the log
 //     into that copy. From its first matching change on, a key has a timeline of all its changes
 //     (database.go, timeline.go).
-//  3. measure.go finds how much the keys grow, so that the undo can be refused before it writes.
+//  3. examine.go and paths.go count what the changes have done, and check the request's paths.
+//     measure.go finds how much the keys grow. So the undo can be refused before it writes.
 //  4. write.go writes small groups, first those with transactions (transaction.go). Each key has a
 //     plan (plan.go), which the rules work out without a lock. Under the locks the frames that have
 //     arrived meanwhile are replayed, and the plans are brought up to date. So no write of another

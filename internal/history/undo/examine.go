@@ -7,9 +7,23 @@ import (
 	"github.com/kevydb/kevy/internal/history/undo/rules"
 )
 
-// examine finds out what the result says beyond the undo itself: whether an undo by field would
-// repair more. That takes a second undo of each key, so a large undo looks at a sample.
+// examine looks at the selected changes before anything is written. It refuses an undo that the
+// caller may not run, and fills in what the result says beyond the undo itself.
 func (r *run) examine() error {
+	for _, p := range r.replays {
+		if err := p.permit(); err != nil {
+			return err
+		}
+	}
+	if err := r.examinePaths(); err != nil {
+		return err
+	}
+	return r.countRepairable()
+}
+
+// countRepairable finds out whether an undo by field would repair more. That takes a second undo of
+// each key, so a large undo looks at a sample.
+func (r *run) countRepairable() error {
 	if r.req.ByField || r.req.OnConflict == Overwrite {
 		return nil
 	}

@@ -13,9 +13,6 @@ import (
 // keys grow.
 func (r *run) measure() (grow int64, err error) {
 	for _, p := range r.replays {
-		if err := p.permit(); err != nil {
-			return 0, err
-		}
 		for _, d := range p.databases {
 			d.planning = true
 			grow += d.Former.UsedBytes() + d.timelines.bytes()
@@ -49,6 +46,9 @@ func (r *run) growth(p *replay, d *database, now int64) (grow int64, err error) 
 		}
 		return true
 	})
+	if r.onlyPaths != nil { // no deleted key comes back
+		grow = 0
+	}
 	err = d.timelines.eachKey(func(key []byte) error {
 		k := keyRef{p, d, key}.newPlan()
 		if err := k.update(now); err != nil {

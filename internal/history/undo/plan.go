@@ -29,6 +29,7 @@ func (k keyRef) newPlan() *keyPlan {
 	plan, m := k.p.plans.One(), &k.p.memory
 	plan.keyRef = k
 	plan.Plan = rules.Plan{Key: k.key, Keys: &k.d.Keys, Memory: m, Changes: m.Changes.Room(2), ByField: k.p.req.ByField}
+	plan.Only = k.p.onlyPaths
 	return plan
 }
 
@@ -88,6 +89,9 @@ func (k keyRef) name() keyName { return keyName{k.d, string(k.key)} }
 // transaction its keys. It returns the time from which timelines would have all changes that those
 // undos took back, or 0 if they have them.
 func (r *run) survey() (lacksMS int64) {
+	if r.req.OnlyFields != nil { // it knows neither transactions nor records
+		return 0
+	}
 	var changes []rules.Change
 	for _, p := range r.replays {
 		for _, d := range p.inOrder() {

@@ -26,7 +26,7 @@ func (r *Result) Reply(w *resp.Writer, nowMS int64) {
 		omit = append(omit, "examples")
 	}
 	if r.Slots == nil {
-		omit = append(omit, "slots", "time", "command-time", "no-match")
+		omit = append(omit, "slots", "time", "command-time", "no-match", "unmatched-paths")
 	}
 	respmap.Write(w, r, omit...)
 }

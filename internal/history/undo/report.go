@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/kevydb/kevy/internal/history/undo/rules"
 )
@@ -14,7 +13,8 @@ import (
 type report struct {
 	*Result
 
-	keys, conflicts, overwritten, collisions sample
+	keys, conflicts, collisions sample
+	overwritten                 map[kindOfPart]*sample
 	// unread has the collisions that need a command from the user. They come first, so that the
 	// others can't crowd them out.
 	unread   sample
@@ -30,15 +30,19 @@ const mostPrefixes = 1000
 func newReport(result *Result, q *Request) *report {
 	s := sample{limit: cmp.Or(q.Count, DefaultCount)}
 	return &report{
-		Result: result, prefixes: map[string]*PrefixCount{},
-		keys: s, conflicts: s, overwritten: s, collisions: s, unread: s, examples: sample{limit: All},
+		Result: result, prefixes: map[string]*PrefixCount{}, overwritten: map[kindOfPart]*sample{},
+		keys: s, conflicts: s, collisions: s, unread: s, examples: sample{limit: All},
 	}
 }
 
 // close puts the lists into the result.
 func (r *report) close() {
 	r.FirstKeys, r.FirstConflicts = r.keys.first(), r.conflicts.first()
-	r.FirstOverwritten, r.FirstCollisions = r.overwritten.first(), append(r.unread.first(), r.collisions.first()...)
+	r.FirstCollisions = append(r.unread.first(), r.collisions.first()...)
+	for _, s := range r.overwritten {
+		r.FirstOverwritten = append(r.FirstOverwritten, s.first()...)
+	}
+	r.FirstOverwritten = Spread(r.FirstOverwritten, r.keys.limit)
 	if r.keys.limit == DefaultCount && len(r.FirstKeys) == DefaultCount && len(r.prefixes) > 1 {
 		r.Examples = r.examples.first()
 	}
@@ -122,8 +126,7 @@ func (r *report) addConflicts(k *keyPlan) {
 	r.Superseded += int64(review.Superseded)
 	r.LostInCopy += int64(review.LostInCopy)
 	for _, f := range review.Overwritten {
-		r.Overwritten++
-		r.overwritten.add(k.d.number, k.key, func() Part { return describe(f) })
+		r.addOverwritten(k, f)
 	}
 	for _, f := range review.Collisions {
 		r.Collisions++
@@ -149,43 +152,20 @@ func (r *report) addConflicts(k *keyPlan) {
 	}
 }
 
-// sample keeps the first parts in the order of database, key and name.
-type sample struct {
-	limit int // or All
-	parts []Part
-	full  bool // the first limit parts are sorted, and later ones than these don't count
-}
-
-// mayTake reports whether a part of a key can be among the first ones.
-func (s *sample) mayTake(db int, key []byte) bool {
-	if !s.full {
-		return true
+// addOverwritten reports a part that a merge leaves to others.
+func (r *report) addOverwritten(k *keyPlan, f rules.Finding) {
+	r.Overwritten++
+	if f.Cause == rules.CauseOutlived {
+		r.Outlived++
 	}
-	last := &s.parts[s.limit-1]
-	return db < last.DB || (db == last.DB && string(key) <= last.Key)
-}
-
-// add adds a part of a key. It calls describe only if the part can be among the first ones.
-func (s *sample) add(db int, key []byte, describe func() Part) {
-	if !s.mayTake(db, key) {
-		return
+	p := nameOf(f)
+	p.Key = string(k.key)
+	kind := kindOf(&p)
+	if r.overwritten[kind] == nil && len(r.overwritten) >= mostPaths {
+		kind = kindOfPart{cause: f.Cause}
 	}
-	p := describe()
-	p.DB, p.Key = db, string(key)
-	s.parts = append(s.parts, p)
-	if s.limit != All && len(s.parts)/2 >= s.limit {
-		s.parts, s.full = s.first(), true
+	if r.overwritten[kind] == nil {
+		r.overwritten[kind] = &sample{limit: r.keys.limit}
 	}
-}
-
-// first returns the first parts in their order.
-func (s *sample) first() []Part {
-	slices.SortFunc(s.parts, func(a, b Part) int {
-		return cmp.Or(a.DB-b.DB, strings.Compare(a.Key, b.Key), strings.Compare(a.Kind, b.Kind),
-			strings.Compare(a.Name, b.Name), strings.Compare(a.Path, b.Path))
-	})
-	if s.limit == All {
-		return s.parts
-	}
-	return s.parts[:min(len(s.parts), s.limit)]
+	r.overwritten[kind].add(k.d.number, k.key, func() Part { return describe(f) })
 }

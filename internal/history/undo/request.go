@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/jsonfield"
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/undo/rules"
@@ -44,6 +45,9 @@ type Request struct {
 	// ByField lets a write change only the fields and JSON members whose values differ. It implies
 	// Merge.
 	ByField bool
+	// OnlyFields takes the changes back only at these paths, and below them. It implies ByField and
+	// Partial.
+	OnlyFields []jsonfield.Path
 	// Partial undoes commands and transactions part by part, also if some of their parts stay.
 	Partial bool
 	// Count is the length of each list in the result. 0 means DefaultCount, and All means no limit.
@@ -103,7 +107,8 @@ func (q *Request) check() error {
 	case q.NewID != "" && !idForm.MatchString(q.NewID):
 		return fmt.Errorf("NEWID %.64q: want unix milliseconds, a hyphen and four hex digits", q.NewID)
 	case q.ID != "" && (others || q.Whole):
-		return errors.New("an ID goes only with PREFIX, KEY, EXCEPT, DB, ONCONFLICT, BYFIELD, PARTIAL, COUNT and DRYRUN")
+		return errors.New("an ID goes only with PREFIX, KEY, EXCEPT, DB, ONCONFLICT, BYFIELD, ONLYFIELD, " +
+			"PARTIAL, COUNT and DRYRUN")
 	case q.OnConflict >= policies:
 		return fmt.Errorf("there is no policy %d for conflicts", q.OnConflict)
 	case q.ByField && q.OnConflict == Overwrite:

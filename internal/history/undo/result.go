@@ -11,7 +11,7 @@ import (
 // PAST.UNDO, and the JSON of kevy undo. New fields go to the end.
 //
 // The fields First... have the first parts in the order of database, key and name; see
-// Request.Count.
+// Request.Count. FirstOverwritten has some of each kind: see Spread.
 type Result struct {
 	ID    string `resp:"id,null" json:"id,omitempty"` // "" in a dry run
 	Since string `resp:"since" json:"since"`          // how the point was understood
@@ -81,6 +81,18 @@ type Result struct {
 	// reason.
 	Evicted int64 `resp:"evicted" json:"evicted"`
 
+	// Paths counts, in a plan, what the selected changes have done to the fields and JSON members of
+	// keys that existed. The paths with the most keys come first. NotJSON counts the strings that have
+	// no paths. Without ByField, the counts of over 1,000 keys come from a sample.
+	Paths        []PathCount `resp:"paths" json:"paths"`
+	MorePaths    bool        `resp:"more-paths" json:"more_paths"`
+	NotJSON      int64       `resp:"not-json" json:"not_json"`
+	PathsSampled bool        `resp:"paths-sampled" json:"paths_sampled"`
+	// UnmatchedPaths is an error, unless other groups of a cluster may have these paths.
+	UnmatchedPaths []UnmatchedPath `resp:"unmatched-paths" json:"-"`
+	// Outlived counts the overwritten parts whose keys only the selected changes have kept alive.
+	Outlived int64 `resp:"outlived" json:"outlived"`
+
 	// These are as in the request.
 	OnConflict Policy `json:"-"`
 	ByField    bool   `json:"-"`
@@ -99,7 +111,7 @@ type Part struct {
 
 	Mergeable bool    `resp:"mergeable" json:"mergeable"`     // it is a conflict that Merge resolves
 	Merged    *string `resp:"merged" json:"merged"`           // what Merge gives; nil if it is not mergeable
-	Cause     Cause   `resp:"cause" json:"cause,omitempty"`   // of a conflict or a collision
+	Cause     Cause   `resp:"cause" json:"cause,omitempty"`   // why it stays, or needs a check
 	Detail    string  `resp:"detail" json:"detail,omitempty"` // the cause as a sentence for people
 
 	// Path names a member of a JSON object, as in .price.net. The values are then that member's.

@@ -160,14 +160,15 @@ func errNoID(id string) error {
 // run is one undo.
 type run struct {
 	Host
-	ctx    context.Context
-	req    Request
-	ticket *engine.Ticket
-	remote Remote // nil: the undo is written into the store
-	result Result
-	report *report // fills in the result while keys are written
-	memory rules.Memory
-	plans  slab.Of[keyPlan]
+	ctx       context.Context
+	req       Request
+	ticket    *engine.Ticket
+	remote    Remote // nil: the undo is written into the store
+	result    Result
+	report    *report           // fills in the result while keys are written
+	onlyPaths []*rules.OnlyPath // see examinePaths
+	memory    rules.Memory
+	plans     slab.Of[keyPlan]
 
 	dir          *log.Dir
 	replays      []*replay // of the shards where something matches

@@ -15,14 +15,14 @@ import (
 
 // write takes the matching changes back. In a dry run it only fills in the result.
 func (r *run) write() error {
+	if err := r.examine(); err != nil {
+		return err
+	}
 	grow, err := r.measure()
 	if err != nil {
 		return err
 	}
 	if err := r.checkRemote(); err != nil {
-		return err
-	}
-	if err := r.examine(); err != nil {
 		return err
 	}
 	keys := r.tracked()

@@ -80,6 +80,9 @@ func (p *replay) writeRound(to destination, d *database, now round) error {
 			last = max(last, own)
 			return own != now
 		})
+		if p.onlyPaths != nil {
+			continue // an undo of single paths creates no key
+		}
 		if err := to.restoreDeleted(p, d, entries); err != nil {
 			return err
 		}

@@ -207,3 +207,26 @@ func TestRelayAfterANameIsUsedAgain(t *testing.T) {
 		t.Errorf("the relay has reported no gap:\n%.2000s", events)
 	}
 }
+
+// Each path is in the keys of one group only, and the hash has moved since the deploy.
+func TestUndoOfPathsInACluster(t *testing.T) {
+	tier.Long(t)
+	o := newOperator(t, false)
+	o.first.Must("SET", "b", `{"price":450,"stock":10}`)
+	o.first.Must("HSET", "a", "discount", "5", "stock", "10")
+	since := endOfMillisecond()
+	o.first.Must("SET", "b", `{"price":0,"stock":9}`)
+	o.first.Must("HSET", "a", "discount", "0", "stock", "9")
+	second := o.grow()
+
+	undo := []string{"undo", "--addr", second.Addr(), "--since", since, "--only-field", ".price"}
+	out, err := pastTool(t, append(undo, "--only-field", ".prize", "--yes", "--json")...)
+	if err == nil || !strings.Contains(out, "path .prize") || !strings.Contains(out, ".stock, .discount, .price") {
+		t.Errorf("%v\n%s", err, out)
+	}
+	mustPrint(t, "Changed 2 keys", append(undo, "--only-field", ".discount", "--yes")...)
+	got := o.first.Must("GET", "b").Text() + " " + second.Must("HMGET", "a", "discount", "stock").Flat()
+	if got != `{"price":450,"stock":9} 5 9` {
+		t.Error(got)
+	}
+}

@@ -1,52 +1,46 @@
 package upgrade
 
 import (
-	"strings"
+	"encoding/json"
+	"os/exec"
+	"slices"
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
-	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
-// TestUndoOnOldServer: today's kevy undo works with a released server, and names the flags that
-// such a server lacks.
-func TestUndoOnOldServer(t *testing.T) {
-	old, now := beforeCommands(t)
-	n := single(t, old)
-	n.Start()
-	n.Must("MSET", "a", "1", "b", "1")
-	n.Must("FLUSHALL")
-	n.Must("INCRBY", "b", "5")
-	undo := "undo --addr " + n.Addr() + " --command FLUSHALL --yes "
+// TestGuttedHashComesBack follows docs/guides/upgrading.md after an undo by field of this release.
+func TestGuttedHashComesBack(t *testing.T) {
+	i := slices.IndexFunc(proc.Releases, func(r proc.Release) bool { return r.Commit == "7dffa9b1" })
+	binary, dir := proc.Releases[i].Build(t), t.TempDir()
+	old, err := proc.StartBinary(binary, dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer old.Kill()
+	c := wire.DialT(t, old.Addr).For(t)
+	c.Lines("HSET product price 450", "CLIENT SETNAME v2", "HSET product price 0", "HSET order item tea status new",
+		"CLIENT SETNAME v3", "HSET order item tea status paid")
+	deploy := []string{"undo", "--since", "-1h", "--client", "v2", "--by-field", "--yes", "--json", "--addr"}
+	out, err := exec.Command(binary, append(deploy, old.Addr)...).Output()
+	var first struct{ ID string }
+	if err != nil || json.Unmarshal(out, &first) != nil || c.Lines("HGETALL order") != "status paid" {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	c.Lines("HSET order status shipped")
+	if err := old.Stop(); err != nil {
+		t.Fatal(err)
+	}
 
-	for flags, lacks := range map[string]string{
-		"--on-conflict merge": "--on-conflict", "--partial": "--partial",
-		"--client a --client b": "a repeated --client", "--user a --user b": "a repeated --user",
-	} {
-		err := run(now, strings.Fields(undo+flags)...)
-		if err == nil || !strings.Contains(err.Error(), "older version of kevy, which lacks "+lacks) {
-			t.Errorf("%s: %v", flags, err)
+	s := proc.StartIn(t, dir)
+	for _, args := range [][]string{{"undo", "--id", first.ID, "--by-field", "--yes", "--addr"}, deploy} {
+		if code, _, complaint := proc.Run(t, append(args, s.Addr)...); code != 0 {
+			t.Fatal(complaint)
 		}
 	}
-	out := tool(t, now, strings.Fields(undo+"--on-conflict keep")...)
-	if !strings.Contains(out, "Changed 1 key, with 1 conflict.") || !strings.Contains(out, "It can't merge") {
-		t.Errorf("the undo prints:\n%s", out)
-	}
-	if got := n.Must("GET", "a").Text(); got != "1" {
-		t.Errorf("after the undo the key is %q", got)
-	}
-}
-
-// TestMergeOnOldServer: today's kevy undo merges on the first release that can.
-func TestMergeOnOldServer(t *testing.T) {
-	tier.Full(t)
-	n := single(t, proc.Release{Commit: "3476c82"}.Build(t))
-	n.Start()
-	n.Must("SET", "n", "1")
-	n.Must("FLUSHALL")
-	n.Must("INCRBY", "n", "5")
-	out := tool(t, today(t), "undo", "--addr", n.Addr(), "--command", "FLUSHALL", "--on-conflict", "merge", "--yes")
-	if got := n.Must("GET", "n").Text(); got != "6" {
-		t.Errorf("after the merge the key is %q:\n%s", got, out)
+	c = wire.DialT(t, s.Addr).For(t)
+	if got := c.Lines("HMGET order item status") + " " + c.Lines("HGET product price"); got != "tea shipped 450" {
+		t.Error(got)
 	}
 }

@@ -50,6 +50,8 @@ type Change struct {
 	skipTo   int           // if not 0, all changes from here to before this index are undone increments
 	loaded   []Value       // of a save in a plan by field: what it has replaced, for each part that it names
 	repairs  bool          // an undo by field has made it, to remove damage from others' saves
+	// repairsPaths says that an undo of single paths has made it. It counts as a repair by hand.
+	repairsPaths bool
 }
 
 // Key returns the key that the change concerns. XGROUP has its subcommand before the key.
@@ -91,6 +93,8 @@ func (c *Change) onlyOnTTL() bool {
 // the key's last element does not count.
 func (c *Change) setsTTL() bool {
 	switch {
+	case c.repairsPaths:
+		return false // it restates the TTL that it has found
 	case c.onlyOnTTL():
 		// EXPIRE and PERSIST count even if the TTL stays the same. But an undo restates the TTL only
 		// to get a frame for its record.
@@ -122,7 +126,7 @@ func (c *Change) replaces() bool {
 // found. The DEL of "RENAME k j" is one because the bad value of k lives on in j.
 func (c *Change) obstacle() Cause {
 	switch op := c.Effect.Op; {
-	case c.repairs:
+	case c.repairs || c.repairsPaths:
 		return ""
 	case c.Role == Eviction:
 		return CauseEvicted

@@ -103,6 +103,14 @@ func (m *composer) applyRecord(u *earlierUndo) bool {
 		return false
 	}
 
+	// An undo of single paths leaves the matching changes open, and its writes in force.
+	if r.isOfPaths() {
+		for i := range writes {
+			writes[i].repairsPaths, writes[i].InTransaction = true, false
+		}
+		return false
+	}
+
 	m.buildIndex()
 	for _, entry := range slices.Concat(r.taken, r.discarded) {
 		// A condensed change is as good as missing: it may stand for more or less than the record names.

@@ -151,7 +151,23 @@
 //	somebody else's save         {"price":0,"stock":9}      {"price":450,"stock":9}
 //
 // So members need no histories of their own, except to say which of them others have overwritten.
-// The rules for TTLs stay as they are, because no client loads a TTL with its object.
+// The rules for TTLs stay as they are, because no client loads a TTL with its object. An object
+// that has no merged version, because matching changes have created it or kept it alive, stays
+// whole once somebody else has saved it.
+//
+// # Single paths
+//
+// A deploy with one wrong line does good work in the same saves. With Plan.Only, the matching
+// changes are taken back only at some paths. That needs no trial: a pathHistory follows the logged
+// and the merged value at one path, and the verdict puts the merged one into the found text.
+//
+//	                             logged                     .price, merged
+//	the former key               {"price":450,"stock":10}   450
+//	a matching save              {"price":0,"stock":9}      450
+//	the undo                     {"price":450,"stock":9}
+//
+// The matching changes stay open, so other paths can follow. Later undos take its writes for
+// repairs by hand.
 //
 // # Transactions
 //
@@ -182,6 +198,7 @@
 //	trial*.go       runs the changes, and notes the history of each part (history.go)
 //	merge*.go       repeats somebody else's change on the merged key, type by type
 //	field*.go       repeats somebody else's save by field
+//	only*.go        undoes single paths; paths.go finds those that have changed
 //	verdict*.go     applies a policy
 //	transaction.go  finds the transactions that stay
 //	effects.go      turns a verdict into effects; rewrite.go does so for a long stream

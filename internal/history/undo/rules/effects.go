@@ -12,6 +12,9 @@ import (
 // that belongs to them. pieces[i] is to be logged with effects[i]. Without withRecord there are no
 // pieces. Both results are empty if nothing is taken back.
 func (k *Plan) Writes(withRecord bool) (effects []effect.Effect, pieces [][]byte) {
+	if k.Only != nil {
+		return k.writesOnly(withRecord)
+	}
 	v := k.final
 	if v == nil || v.keyIsConflict {
 		return nil, nil

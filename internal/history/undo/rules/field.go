@@ -20,15 +20,8 @@ func (c *Change) isSave() bool {
 
 // noteLoaded gives each save among some new changes the logged values that it has replaced. It runs
 // the changes on a copy of the former key, so that timelines need not hold each text twice.
-func (k *Plan) noteLoaded(changes []Change) (err error) {
-	if k.loaded == nil {
-		k.loaded = k.Keys.scratch(loadedKeys)
-		err = k.fold(k.loaded, effect.Del)
-		if former := Lookup(k.Keys.Former, k.Key); hasTexts(former.Type()) {
-			err = cmp.Or(err, former.CopyTo(k.loaded))
-		}
-	}
-
+func (k *Plan) noteLoaded(changes []Change) error {
+	err := k.beginLoaded()
 	for i := 0; i < len(changes) && err == nil; i++ {
 		c := &changes[i]
 		switch e := &c.Effect; {
@@ -45,8 +38,31 @@ func (k *Plan) noteLoaded(changes []Change) (err error) {
 		case c.isSave():
 			c.loaded = append(k.Memory.values.Room(1), Lookup(k.loaded, k.Key).read(Part{Type: state.TypeString}))
 			err = Fold(k.loaded, e)
-		case e.Op == effect.Del || hasTexts(typeOf(e.Op)):
-			err = Fold(k.loaded, e)
+		default:
+			err = k.foldLoaded(changes[i : i+1])
+		}
+	}
+	return err
+}
+
+// beginLoaded makes k.loaded a copy of the former string or hash, unless that is done.
+func (k *Plan) beginLoaded() error {
+	if k.loaded != nil {
+		return nil
+	}
+	k.loaded = k.Keys.scratch(loadedKeys)
+	err := k.fold(k.loaded, effect.Del)
+	if former := Lookup(k.Keys.Former, k.Key); hasTexts(former.Type()) {
+		err = cmp.Or(err, former.CopyTo(k.loaded))
+	}
+	return err
+}
+
+// foldLoaded applies changes to k.loaded, apart from those of other types and of the key's TTL.
+func (k *Plan) foldLoaded(changes []Change) (err error) {
+	for i := range changes {
+		if e := &changes[i].Effect; e.Op == effect.Del || hasTexts(typeOf(e.Op)) {
+			err = cmp.Or(err, Fold(k.loaded, e))
 		}
 	}
 	return err
@@ -94,9 +110,11 @@ func (t *trial) repeatSave(c *Change, id Part, loaded Value, text []byte) (done 
 	switch {
 	case !loaded.Exists || (base == loaded && t.claimedPart(id) == nil):
 		return false, nil // the client has loaded no damage
-	case !base.Exists && t.outlived:
-		// Only bad writes have kept the session alive. Its client would have had to create it again.
+	case !base.Exists && (id.Type == state.TypeString || jsonfield.MayBeObject(text)):
+		// A matching change has created the object, or has kept it alive. It stays whole.
 		return false, nil
+	case c.repairsPaths && base.Exists && base.Text == string(text):
+		return true, nil // an undo of single paths has done this part's work
 	case loaded.is(text):
 		t.noteCarried(t.historyOf(id), base != loaded)
 		return true, nil
@@ -126,11 +144,61 @@ func (t *trial) repeatSave(c *Change, id Part, loaded Value, text []byte) (done 
 
 	p := t.touchMembers(id, c)
 	m.text = jsonfield.Rebase(m.text[:0], before, after, onto, func(path jsonfield.Path, now, former *jsonfield.Value) {
-		p.memberHistory().overwrite(t.running, path, former, !c.InTransaction && jsonfield.Equal(now, former))
+		isRepair := !c.InTransaction && jsonfield.Equal(now, former)
+		p.memberHistory().overwrite(t.running, path, before.At(path), former, isRepair)
 	})
 	t.noteCarried(p, string(m.text) != after.Text())
 	p.rebasedAt = t.running
 	return true, t.setPart(id, m.text, state.NoDeadline)
+}
+
+// adoptsHash reports whether somebody else's change c uses a hash that only matching changes have
+// created or kept alive. If c were repeated on the missing merged key, little would be left of it:
+//
+//	bad HSET order:7 item tea total 450 status new
+//	HSET order:7 item tea total 450 status paid       would give only {status: paid}
+//
+// Counters are merged as ever: "bad HINCRBY h n 100, HINCRBY h n 1" gives 1.
+func (t *trial) adoptsHash(c *Change) bool {
+	if !t.byField || !c.existed || !c.exists {
+		return false
+	}
+	if t.newHash {
+		return c.isSave() && c.Effect.Op == effect.HSet
+	}
+	merged := t.mergedKey()
+	wasSaved := func(p *partHistory) bool { return len(p.claims) > 0 && t.changes[p.claims[0]].isSave() }
+	return merged.Type() == state.TypeHash && Passed(merged.TTL(), c.ttlTime()) && !c.increments() &&
+		slices.ContainsFunc(t.parts, wasSaved)
+}
+
+// adoptHash makes the merged key the logged hash as it is after the running change c. All claims
+// count as overwritten by c.
+func (t *trial) adoptHash(c *Change) (err error) {
+	if !t.newHash {
+		t.outlivedAt = t.running
+	}
+	t.newHash, t.repeatsSave = false, true
+
+	// The effects on a hash don't depend on its values, so they lead any version to the logged one.
+	first := t.running
+	for first > 0 && !t.changes[first].createsKey() {
+		first--
+	}
+	if t.changes[first].createsKey() {
+		err = t.deleteMergedKey()
+	}
+	for i := first; i <= t.running; i++ {
+		err = cmp.Or(err, t.apply(&t.changes[i].Effect))
+	}
+
+	t.touchKey(c)
+	for p := range t.claimedParts {
+		t.touch(p.Part, c)
+		p.replacedAt, p.carriedAt = t.running, 0
+	}
+	t.othersSetTTLAt = t.running
+	return err
 }
 
 // noteCarried notes whether the running save has written a bad value again.

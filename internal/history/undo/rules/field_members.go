@@ -22,8 +22,9 @@ type memberHistory struct {
 
 // overwrittenMember is a member that somebody else has changed while it had a bad value.
 type overwrittenMember struct {
-	path   jsonfield.Path
-	former string // "" if it was missing
+	path        jsonfield.Path
+	bad, former string // "" if it was missing
+	repaired    bool   // that change has given it its former value
 }
 
 // memberHistory returns the history of the part's members, which most parts never need.
@@ -56,11 +57,15 @@ func (t *trial) claimMembers(id Part, loaded, saved string) {
 
 // overwrite notes that the save with an index has changed a member that had a bad value. Unless
 // that is a repair, the transactions that wrote the bad value have to stay.
-func (h *memberHistory) overwrite(index int, path jsonfield.Path, former *jsonfield.Value, isRepair bool) {
+func (h *memberHistory) overwrite(index int, path jsonfield.Path, bad, former *jsonfield.Value, isRepair bool) {
+	earlier, known := h.overwritten[path.String()]
+	if isRepair && known && !earlier.repaired {
+		return
+	}
+	h.overwritten[path.String()] = overwrittenMember{slices.Clone(path), bad.Text(), former.Text(), isRepair}
 	if isRepair {
 		return
 	}
-	h.overwritten[path.String()] = overwrittenMember{slices.Clone(path), former.Text()}
 	h.overwrittenAt = index
 
 	block := func(claims map[string][]int, member string) {
@@ -92,8 +97,14 @@ func (h *memberHistory) blocks(index int) bool {
 	return h != nil && index < h.overwrittenAt
 }
 
-// memberFinding is the member that a finding is about. A text is "" where the member is missing.
-type memberFinding struct{ path, found, former, merged string }
+// memberFinding is the member that a finding is about.
+type memberFinding struct {
+	path                  string
+	found, former, merged Value
+}
+
+// memberValue returns the value of a member's text, which is "" if the member is missing.
+func memberValue(text string) Value { return Value{Exists: text != "", Text: text} }
 
 // overwrittenMembers returns the members of a part that stay as somebody else has changed them.
 func (v *verdict) overwrittenMembers(p *partHistory) (list []Finding) {
@@ -104,10 +115,19 @@ func (v *verdict) overwrittenMembers(p *partHistory) (list []Finding) {
 	json.Reset()
 	found, merged := json.Object(v.found.read(p.Part).Text), json.Object(v.mergedValue(p.Part).Text)
 	for _, path := range slices.Sorted(maps.Keys(p.members.overwritten)) {
-		if m := p.members.overwritten[path]; merged.At(m.path).Text() != m.former {
-			member := &memberFinding{path, found.At(m.path).Text(), m.former, merged.At(m.path).Text()}
-			list = append(list, Finding{verdict: v, part: p, member: member})
+		// A repair is not reported, unless the bad value has returned since. That happens when requests
+		// overlap: one saves the 450 that it has loaded before the accident, and the next one the 0.
+		m := p.members.overwritten[path]
+		now := merged.At(m.path).Text()
+		if now == m.former || (m.repaired && now != m.bad) {
+			continue
 		}
+		member := &memberFinding{path, memberValue(found.At(m.path).Text()), memberValue(m.former), memberValue(now)}
+		f := Finding{verdict: v, part: p, member: member}
+		if now == m.bad {
+			f.Cause = CauseStillBad
+		}
+		list = append(list, f)
 	}
 	return list
 }
@@ -119,9 +139,12 @@ func (v *verdict) findingsOf(e edit) (list []Finding) {
 	}
 	if found, target, ok := v.memory.objects(e.from.Text, e.to.Text); ok {
 		jsonfield.Diff(found, target, func(path jsonfield.Path, from, to *jsonfield.Value) {
-			member := &memberFinding{path.String(), from.Text(), to.Text(), to.Text()}
+			member := &memberFinding{path.String(), memberValue(from.Text()), memberValue(to.Text()), memberValue(to.Text())}
 			list = append(list, Finding{verdict: v, part: e.partHistory, member: member})
 		})
+	}
+	if len(list) == 0 && v.merged == nil { // an undo of single paths has no merged key to ask
+		return []Finding{{verdict: v, part: e.partHistory, member: &memberFinding{"", e.from, e.to, e.to}}}
 	}
 	if len(list) == 0 || e.from.TTL != e.to.TTL {
 		list = append(list, Finding{verdict: v, part: e.partHistory})

@@ -30,20 +30,31 @@ func TestByField(t *testing.T) {
 			HSET h p 0; fields; merge worse; HGETALL h = p 1 n 0`,
 		"really changed": `SET k {"a":{"p":1,"q":1}}; bad SET k {"a":{"p":0,"q":0}}; SET k {"a":{"p":7,"q":0}};
 			fields = edits k.a.q {0 1 1}, overwritten k.a.p {7 1 7}`,
-		"changed and back":      accident + `SET k {"p":5,"s":9}; SET k {"p":0,"s":9}; fields = overwritten k.p`,
+		"changed and back":       accident + `SET k {"p":5,"s":9}; SET k {"p":0,"s":9}; fields = overwritten k.p still-bad`,
+		"overlapping requests":   accident + `SET k {"p":450,"s":9}; SET k {"p":0,"s":8}; fields = overwritten k.p still-bad`,
+		"changed after a repair": accident + `SET k {"p":450,"s":9}; SET k {"p":470,"s":8}; fields = nothing`,
+		"a new hash": `bad HSET o item tea status new; HSET o item tea status paid; merge; fields;
+			HGETALL o = item tea status paid`,
+		"a new hash, saved in part": `bad HSET o item tea status new; bad PEXPIREAT o 5000; HINCRBY o seen 1;
+			HSET o status paid; bad HSET o item x; fields; HMGET o item status seen = tea paid 1; PEXPIRETIME o = 5000`,
+		"a new hash that nobody has saved": `bad HSET o item tea; fields; EXISTS o = 0`,
+		"a new counter":                    `bad HINCRBY h n 100; HSET h at 1; fields; HGETALL h = at 1`,
+		"a new object, saved as it was":    `bad SET k {"a":1}; SET k {"a":1}; fields = overwritten k no-former-value`,
+		"a hash that outlives its TTL": `HSET h u 7 p 1; PEXPIREAT h 2000; bad HSET h p 0; bad PEXPIREAT h 6000; at 3000;
+			PEXPIREAT h 7000; HSET h s 1; fields = overwritten h.p outlived; HMGET h u s = 7 1; PEXPIRETIME h = 7000`,
 		"repaired by hand":      accident + `SET k {"p":450,"s":9}; fields = nothing`,
 		"the present text":      `SET k {"p":1.50,"s":1}; bad SET k {"s":1,"p":0}; fields; GET k = {"s":1,"p":1.50}`,
 		"no object":             `SET k [1,1]; bad SET k [0,1]; SET k [0,2]; fields = overwritten k`,
 		"broken since":          accident + `SET k {"p":0; fields = overwritten k`,
 		"one value saved again": `SET k old; bad SET k 1; SET k 1; fields = edits k; GET k = old`,
 		"counted and saved":     `HSET h n 10; bad HSET h n 0; HINCRBY h n 1; HSET h n 1; fields; HGET h n = 11`,
-		"named twice":           `HSET h p 1; bad HSET h p 0; HSET h p 5 p 0; fields = overwritten h.p`,
+		"named twice":           `HSET h p 1; bad HSET h p 0; HSET h p 5 p 0; fields = overwritten h.p still-bad`,
 		"deleted since":         accident + `DEL k; fields = overwritten k; EXISTS k = 0`,
 		"an obstacle":           accident + `old SET k {"p":0,"s":8}; fields = conflict k unnamed`,
 		"a renewed session": `SET k {"p":1} PXAT 5000; bad SET k {"p":0} PXAT 6000; SET k {"p":0,"s":1} PXAT 7000;
 			fields = edits k.p; PEXPIRETIME k = 7000`,
 		"a session that outlives its TTL": `SET k {"p":1} PXAT 2000; bad SET k {"p":0} PXAT 6000; at 3000;
-			SET k {"p":0} PXAT 7000; fields = overwritten k; EXISTS k = 1`,
+			SET k {"p":0} PXAT 7000; fields = overwritten k outlived; EXISTS k = 1`,
 		"a field's TTL": `HSET h p 1; HPEXPIREAT h 4000 FIELDS 1 p; bad HSETEX h PXAT 5000 FIELDS 1 p 0;
 			HSETEX h PXAT 6000 FIELDS 1 p 0; fields; HGET h p = 1; HPEXPIRETIME h FIELDS 1 p = 6000`,
 		"a transaction":       pair + `SET b {"p":0,"s":2}; fields = edits a.p, edits b.p`,

@@ -60,6 +60,9 @@ func (k *Plan) Edits(yield func(Finding) bool) {
 
 // Review returns the conflicts and warnings of a key that has been decided under a policy.
 func (k *Plan) Review(policy Policy) (r Review) {
+	if k.Only != nil {
+		return k.reviewOnly()
+	}
 	if k.first == nil {
 		return r
 	}
@@ -95,12 +98,14 @@ func (k *Plan) Review(policy Policy) (r Review) {
 // countSuperseded returns how many of Keep's conflicts a merge ends only by accepting what others
 // have written over the damage, as in "bad SET k 1, SET k 2". v is the verdict of Merge.
 func (v *verdict) countSuperseded(ofKeep, overwritten []Finding) (n int) {
-	if len(overwritten) == 0 {
-		return 0
-	}
-	stays := map[*partHistory]bool{nil: !v.changesKey()} // nil stands for the whole key
+	stays := map[*partHistory]bool{nil: len(overwritten) > 0 && !v.changesKey()} // nil stands for the whole key
 	for _, f := range overwritten {
 		stays[f.part] = true
+	}
+
+	// A TTL that others have renewed is not reported by field, but nothing is resolved there either.
+	if ttl := v.claimedPart(TTLPart); ttl != nil && v.byField && v.newTTL == v.found.TTL() {
+		stays[ttl] = true
 	}
 	for _, f := range ofKeep {
 		if f.Mergeable && stays[f.part] {
@@ -229,10 +234,32 @@ func (v *verdict) overwrittenParts() (list []Finding) {
 		case v.byField && p.Part == TTLPart && p.former.Exists && v.newTTL >= p.former.TTL:
 			// Each save of a session renews its TTL, so nothing is wrong with a later one.
 		case !v.mergesToFormer(p):
-			list = append(list, Finding{verdict: v, part: p})
+			list = append(list, Finding{verdict: v, part: p, Cause: v.whyOverwritten(p)})
 		}
 	}
 	return list
+}
+
+// whyOverwritten returns the cause of an overwritten part, or "" if somebody has simply changed it.
+func (v *verdict) whyOverwritten(p *partHistory) (cause Cause) {
+	last, now := &v.changes[p.lastClaim()], v.mergedValue(p.Part)
+	switch {
+	case !hasTexts(p.Type) || !last.isSave() || !now.Exists:
+		return ""
+	case p.claims[0] < v.outlivedAt:
+		return CauseOutlived
+	case v.byField && !p.former.Exists:
+		return CauseNoFormer
+	}
+	eachPartOf(&last.Effect, func(id Part, text []byte) {
+		if id.Type == state.TypeString {
+			text = last.Effect.Args[1]
+		}
+		if id == p.Part && string(text) == now.Text {
+			cause = CauseStillBad
+		}
+	})
+	return cause
 }
 
 // collisions returns what a person has to check, because the application has acted on the damage.
@@ -286,8 +313,7 @@ func (f *Finding) Part() *Part {
 // as a merge leaves it. A merged key or a field whose TTL has passed does not exist.
 func (f *Finding) Values() (found, former, merged Value) {
 	if m := f.member; m != nil {
-		value := func(text string) Value { return Value{Exists: text != "", Text: text} }
-		return value(m.found), value(m.former), value(m.merged)
+		return m.found, m.former, m.merged
 	}
 
 	v, p := f.verdict, f.part

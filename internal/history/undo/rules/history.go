@@ -52,10 +52,11 @@ type keyHistory struct {
 	clearedAt       [8]int // for each type: a deletion, or the creation of the key with another type
 
 	deletedInTransactionAt int // the index of the last of these deletions that was in a transaction
+	outlivedAt             int // the index of the change at which the merged key has expired, but not the logged one
 	loggedTTLSetAt         int // the index of the change, by anybody, that gave the logged key its TTL
 
 	emptied   bool  // a matching change has left no key, and nothing has created it since
-	outlived  bool  // the merged key has expired before the logged one
+	newHash   bool  // a save that is left out has created the logged hash, and nobody has saved it since
 	recreated bool  // somebody else has created the key while it was emptied
 	lastTTL   int64 // of the logged key when it last ended; the merged one if that TTL or end is undone
 }

@@ -20,7 +20,11 @@ type Plan struct {
 	Changes []Change // oldest first, as Keys.Observe has made them
 	Bundle  uint64   // for the record: see record.bundle
 	ByField bool     // a save changes only the fields and JSON members that differ; for the policy Merge
+	// Only limits the undo to some paths, none of which lies below another. It needs ByField, and
+	// changes without transactions.
+	Only []*OnlyPath
 
+	paths  []*pathHistory  // with Only, in place of trials
 	loaded *state.Keyspace // with ByField: has the logged key after the seen changes
 
 	seen  int    // how many of the changes Update has seen
@@ -51,6 +55,9 @@ func (k *Plan) Update(now int64) (err error) {
 	}
 	k.seen, k.now = len(k.Changes), now
 	clear(k.verdicts[:])
+	if k.Only != nil {
+		return k.updateOnly(k.Changes[seen:])
+	}
 	if k.ByField {
 		if err := k.noteLoaded(k.Changes[seen:]); err != nil {
 			return err
@@ -97,7 +104,9 @@ func (k *Plan) newTrial(n int) (*trial, error) {
 // Decide sets the final verdict of a key that no open transaction has changed. A key without
 // open changes has no trial, and gets no verdict.
 func (k *Plan) Decide(policy Policy) {
-	if k.first != nil {
+	if k.Only != nil {
+		k.decideOnly()
+	} else if k.first != nil {
 		k.final = k.verdict(policy)
 	}
 }

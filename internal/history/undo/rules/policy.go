@@ -12,7 +12,7 @@ const (
 	Policies = 3
 )
 
-// Cause says why a part is a conflict or a collision.
+// Cause says why a part is a conflict, is overwritten, or is a collision.
 type Cause string
 
 // The causes of conflicts. Merge resolves those with the first two, unless their transaction stays.
@@ -27,6 +27,14 @@ const (
 	CauseUnnamed       Cause = "unnamed"
 	CauseConsumerGroup Cause = "consumer-group"
 	CauseTransaction   Cause = "transaction"
+)
+
+// The causes of overwritten parts, other than a plain later change.
+const (
+	CauseStillBad Cause = "still-bad"
+	CauseNoFormer Cause = "no-former-value"
+	CauseOutlived Cause = "outlived"
+	CauseNotJSON  Cause = "not-json"
 )
 
 // The causes of collisions.
@@ -48,6 +56,10 @@ var details = map[Cause]string{
 	CauseCommand:       "a later command can't be repeated on the former value",
 	CauseUnnamed:       "the log does not say which command has changed it since",
 	CauseConsumerGroup: "a consumer group that is in use would be lost",
+	CauseStillBad:      "somebody else has written the bad value again",
+	CauseNoFormer:      "the selected changes have created it, so it has no former value",
+	CauseOutlived:      "the selected changes have kept the key beyond its former TTL, so no former key is left",
+	CauseNotJSON:       "the value is no JSON object, so kevy can't tell its fields apart",
 	CauseCounter:       "the counter has gone through numbers that it had before",
 	CauseCreatedTwice:  "somebody else has created a key of this name with other values",
 	CauseRebuilt: "the list was built again with former elements, so a merge has them twice. If it is a cache, " +

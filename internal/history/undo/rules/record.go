@@ -166,6 +166,10 @@ func (v *verdict) leavesToCopy(p *partHistory, index int) bool {
 	return v.merges && c.Copied && index < v.wipedAt(p)
 }
 
+// isOfPaths reports whether an undo of single paths has left the record. It names only the parts
+// that it has repaired, and no change.
+func (r *record) isOfPaths() bool { return len(r.repaired) > 0 && len(r.taken)+len(r.discarded) == 0 }
+
 // isImplied reports whether the record can be left out, because it says only that the key's last
 // change is taken back as a whole. A SWAPDB has to be named, since other undos don't see it.
 //

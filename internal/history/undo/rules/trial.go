@@ -114,8 +114,14 @@ func (t *trial) runChange(c *Change) error {
 			t.lastTTL = t.mergedKey().TTL()
 		}
 	}
+	if c.createsKey() || !c.exists {
+		t.newHash = f != repeated && c.isSave() && c.Effect.Op == effect.HSet && !t.mergedKey().Exists
+	}
 	if c.Role == Expiry {
 		return t.runExpiry(c)
+	}
+	if f == repeated && uniform && t.adoptsHash(c) {
+		return t.adoptHash(c)
 	}
 
 	switch f {

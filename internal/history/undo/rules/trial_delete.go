@@ -170,6 +170,8 @@ func (t *trial) expireMergedKey(c *Change) error {
 			}
 		}
 	}
-	t.outlived = true
+	if c.existed {
+		t.outlivedAt = t.running
+	}
 	return t.deleteMergedKey()
 }

@@ -33,6 +33,7 @@ type world struct {
 	named   bool // a named client has written
 
 	byField    bool                 // of the running undo
+	only       []*OnlyPath          // of the running undo
 	repairable int                  // the keys that the last undo has left to one by field
 	batchSize  int                  // if not 0, the most transactions in a batch
 	continues  bool                 // plans continue from batch to batch
@@ -82,6 +83,7 @@ func (w *world) names() []string { return slices.Sorted(maps.Keys(w.changes)) }
 //	evict k               evicts a key
 //	keep, merge, overwrite  undoes "bad", or the clients that follow; "undo1" is the first undo
 //	fields                the same with a merge by field
+//	only .a .b            undoes "bad" at these paths
 //	... = text            a step with the result that it must have; for undos see undo
 func (w *world) run(steps string) (result string) {
 	for step := range strings.SplitSeq(steps, ";") {
@@ -94,6 +96,8 @@ func (w *world) run(steps string) (result string) {
 			w.byField = true
 			result = w.undo(Merge, strings.Fields(cmp.Or(rest, "bad")), strings.Contains(want, "{"))
 			w.byField = false
+		case word == "only":
+			result = w.undoOnly(strings.Fields(rest), strings.Contains(want, "{"))
 		case policy >= 0:
 			result = w.undo(Policy(policy), strings.Fields(cmp.Or(rest, "bad")), strings.Contains(want, "{"))
 		case word == "at":

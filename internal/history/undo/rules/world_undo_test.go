@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/kevydb/kevy/internal/base/jsonfield"
 )
 
 // testUndo is one undo in a world.
@@ -50,6 +52,24 @@ func (w *world) undo(policy Policy, clients []string, values bool) string {
 	return cmp.Or(strings.Join(u.report, ", "), "nothing")
 }
 
+// undoOnly is undo for some paths.
+func (w *world) undoOnly(paths []string, values bool) string {
+	defer func() { w.only, w.byField = nil, false }()
+	for _, text := range paths {
+		path, err := jsonfield.ParsePath(text)
+		w.must(err)
+		w.only, w.byField = append(w.only, &OnlyPath{Path: path}), true
+	}
+
+	// The paths first see all keys.
+	first := w.newUndo(Merge, "bad")
+	for _, key := range w.names() {
+		w.must(first.update(key).Release())
+	}
+	w.undos--
+	return w.undo(Merge, []string{"bad"}, values)
+}
+
 func (w *world) newUndo(policy Policy, clients ...string) *testUndo {
 	w.undos++
 	w.repairable = 0
@@ -60,11 +80,15 @@ func (w *world) newUndo(policy Policy, clients ...string) *testUndo {
 // update returns the plan of a key, which is up to date.
 func (u *testUndo) update(key string) *Plan {
 	k := cmp.Or(u.plans[key], &Plan{Key: []byte(key), Keys: &u.keys, Memory: &u.memory, ByField: u.byField})
+	k.Only = u.only
 	for rest := u.changes[key][u.read[key]:]; len(rest) > 0; {
 		var c Change
 		rest = c.Unpack(rest, k.Key, &u.memory.Args)
 		if from := u.frames[c.ID.Offset]; slices.Contains(u.clients, from.client) && c.Role == Other && !c.copyAdds {
-			c.Role, c.Transaction = Matching, from.transaction
+			c.Role = Matching
+			if u.only == nil {
+				c.Transaction = from.transaction
+			}
 		}
 		k.Changes = append(k.Changes, c)
 	}
