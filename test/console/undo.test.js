@@ -220,7 +220,7 @@ test('a long value, deleted by a client without a name', async () => {
   await own.locator('#preview').getByText('(3,000 bytes)').waitFor();
 });
 
-test('the accident of the tour: a sale has saved the bad price again', async () => {
+test('the accident of the tour: the deploy has sold one, and a sale has saved its bad price again', async () => {
   const tour = readFileSync(new URL('../../docs/guides/tour.md', import.meta.url), 'utf8');
   const [good, bad, sale] = [...tour.matchAll(/SET product:1 '(.*?)'/g)].map(([, json]) => `SET product:1 ${json}`);
   const [tourServer] = await start(1);
@@ -234,15 +234,42 @@ test('the accident of the tour: a sale has saved the bad price again', async () 
   await own.locator('#feed').getByRole('button', { name: /product:1/ }).first().click();
   const culprit = own.locator('#versions li', { hasText: 'price: 450 → 0' });
   await culprit.getByText('pricing-v42').waitFor();
-  await own.locator('#versions').getByText('stock: 10 → 9').waitFor();
+  await own.locator('#versions').getByText('stock: 9 → 8').waitFor();
   await picture('key-fields', own);
 
   await press('Undo this change…', culprit);
   await press('Preview the repair by field', own);
   await own.locator('#preview').getByText('price: 0 → 450').waitFor();
+  await own.getByRole('checkbox', { name: '.price' }).click();
+  await own.locator('#preview .doubts').waitFor({ state: 'detached' });
   await picture('undo-fields', own);
   await press('Undo in 1 key', own);
   await own.locator('#versions').getByText('price: 0 → 450').waitFor();
-  assert.match(await sendTo(tourServer, ['GET', 'product:1']), /{"title":"Tea","price":450,"stock":9}/);
+  assert.match(await sendTo(tourServer, ['GET', 'product:1']), /{"title":"Tea","price":450,"stock":8}/);
+  assert.deepEqual(problems, []);
+});
+
+test('a path with markup, whose good value is older than the log', async () => {
+  const [oldServer] = await start(1);
+  const object = (n, stock) => JSON.stringify({ '<img src=x>."a"': n, stock });
+  await sendTo(oldServer, ['SET', 'product:1', object(450, 10)]);
+  await moment();
+  await sendTo(oldServer, ['PAST.FORGET', 'BEFORE', 'latest']);
+  await moment();
+  await sendTo(oldServer, ['CLIENT', 'SETNAME', 'pricing-v42'], ['SET', 'product:1', object(0, 9)]);
+  await moment();
+  const own = await open({}, oldServer);
+  await enter(own);
+  await tab(own, 'Keys');
+  await sendTo(oldServer, ['EXPIRE', 'product:1', '9999']); // the live changes begin after the erasure
+  await own.locator('#feed').getByRole('button', { name: /product:1/ }).first().click();
+  await press('Undo this change…', own.locator('#versions li', { hasText: '450 → 0' }));
+
+  await own.locator('#paths label', { hasText: '."<img src=x>.\\"a\\""' }).click();
+  await own.locator('#preview').getByText('stock: 9 → 10').waitFor({ state: 'detached' });
+  assert.equal(await own.locator('#preview img').count(), 0);
+  await press('Undo in 1 key', own);
+  await own.locator('#versions').getByText('0 → 450').waitFor();
+  assert.ok((await sendTo(oldServer, ['GET', 'product:1'])).includes(object(450, 9)));
   assert.deepEqual(problems, []);
 });

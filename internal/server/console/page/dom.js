@@ -16,7 +16,7 @@ const identity = (e) => e.dataset.id ?? e.ariaLabel ?? e.textContent;
 
 // refocus gives the keyboard's focus to the successor of a button, or else to its container.
 function refocus(container, id) {
-  const next = [...container.querySelectorAll('button')].find((b) => identity(b) === id && b.checkVisibility());
+  const next = [...container.querySelectorAll('button, input')].find((b) => identity(b) === id && b.checkVisibility());
   if (!next) container.tabIndex = -1;
   (next ?? container).focus({ preventScroll: true });
 }

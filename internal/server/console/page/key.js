@@ -6,7 +6,7 @@ import { orOldest, serverTime } from './history.js';
 import { keyTitle } from './keylink.js';
 import { madeBy } from './madeby.js';
 import { restore } from './restore.js';
-import { changedFields } from './saves.js';
+import { changedFields, keyBefore } from './saves.js';
 import { commandLine } from './text.js';
 import { clock, editable, iso, parse, zone } from './time.js';
 import { undoChange } from './undo.js';
@@ -82,7 +82,9 @@ function showChanges(newer = []) {
     // One more change than is listed tells what the oldest listed one has changed.
     const older = (await run(['PAST.LOG', key, 'COUNT', String(page + 1), ...before], { db, longest })).map(fields);
     const entries = [...newer, ...older.slice(0, page)];
-    const saved = changedFields([...newer, ...older].map((v) => v.get('effect')));
+    const effects = [...newer, ...older].map((v) => v.get('effect'));
+    if (older.length <= page) effects.push(await keyBefore(key, entries, { db, longest }));
+    const saved = changedFields(effects);
     return [
       el('ol', { className: 'rows' }, ...changesOf(entries, saved).map(row)),
       !entries.length && small('The log has no change of this key.'),

@@ -1,6 +1,8 @@
 // What a write has changed that saves a whole object. Its effect alone looks like that of any other save.
-import { jsonLines, line } from './parts.js';
+import { run } from './api.js';
+import { changedPart, line } from './parts.js';
 import { word } from './text.js';
+import { iso } from './time.js';
 
 const keepsValues = ['PEXPIREAT', 'PERSIST', 'HPEXPIREAT', 'HPERSIST'];
 
@@ -8,6 +10,18 @@ const keepsValues = ['PEXPIREAT', 'PERSIST', 'HPEXPIREAT', 'HPERSIST'];
 function textsOf([verb, , ...args]) {
   if (verb === 'SET' || (verb === 'MSET' && args.length === 1)) return [[null, args[0]]];
   return verb === 'HSET' ? args.flatMap((name, i) => (i % 2 ? [] : [[name, args[i + 1]]])) : [];
+}
+
+// keyBefore returns an effect that gives a key's texts as they were before some changes, which are newest first.
+// The good value is often older than the log, as beside a Redis. options are those of run.
+export async function keyBefore(key, changes, options) {
+  const mostFields = 1000;
+  const names = [...new Set(changes.toReversed().flatMap((v) => textsOf(v.get('effect')).map(([field]) => field)))];
+  const fields = names.filter((name) => name !== null).slice(0, mostFields);
+  const ask = (...read) => run(['PAST.AT', iso(changes.at(-1).get('time') - 1), ...read], options).catch(() => null);
+  if (names[0] === null) return ['SET', key, await ask('GET', key)];
+  const values = fields.length ? await ask('HMGET', key, ...fields) ?? [] : [];
+  return ['HSET', key, ...values.flatMap((text, i) => [fields[i], text])];
 }
 
 // changedFields takes the effects on a key, newest first. For each it returns lines with the fields that differ
@@ -23,7 +37,7 @@ export function changedFields(effects) {
       const [name, old] = [field === null ? null : word(field), known.get(field)];
       known.set(field, text);
       if (typeof old !== 'string' || typeof text !== 'string' || old === text) return []; // a text that was cut is no string
-      return jsonLines(name, old, text) ?? (texts.length > 1 ? line(name, word(old), word(text)) : []);
+      return changedPart(name, old, text) ?? (texts.length > 1 ? line(name, word(old), word(text)) : []);
     });
   }).reverse();
 }

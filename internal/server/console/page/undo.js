@@ -79,12 +79,17 @@ function choices(onConflict, inPart) {
   const long = input(`List up to ${amount(longList)} changes and conflicts`, { type: 'checkbox' });
   const element = el('fieldset', { className: 'choices' }, el('legend', {}, 'If another write has changed the same value'),
     el('div', {}, ...modes), el('div', {}, partial, long));
+  const only = new Set(); // the ticked paths, which leave no other choice
   return {
     element,
-    mode: () => modes.find((m) => m.firstChild.checked).firstChild.value,
+    only,
+    mode() {
+      for (const label of [...modes, partial]) label.firstChild.disabled = only.size > 0;
+      return only.size > 0 ? 'BYFIELD' : modes.find((m) => m.firstChild.checked).firstChild.value;
+    },
     options() {
       const policy = this.mode() === 'BYFIELD' ? ['BYFIELD'] : ['ONCONFLICT', this.mode()];
-      return [...policy, ...(partial.firstChild.checked ? ['PARTIAL'] : []),
+      return [...policy, ...[...only].flatMap((path) => ['ONLYFIELD', path]), ...(partial.firstChild.checked ? ['PARTIAL'] : []),
         ...(long.firstChild.checked ? ['COUNT', String(longList)] : [])];
     },
     choose: (mode) => modes.find((m) => m.firstChild.value === mode).firstChild.click(),
@@ -119,7 +124,7 @@ function undo(title, about, request, onConflict = 'KEEP', inPart = false) {
     const options = [...span, ...request.options, ...scope];
     const notes = await warnings(result, options, (wider) => undo(title, about, { options: wider }, mode));
     return {
-      content: [note, ...notes, writeToRedis([...options, ...how]), ...plan(result, mode, chosen.choose)],
+      content: [note, ...notes, writeToRedis([...options, ...how]), ...plan(result, mode, chosen.choose, chosen.only)],
       label: keys > 0 && `Undo in ${count(keys, 'key')}`,
       apply: () => apply([...options, ...how], (next) => undo(title, about, { options }, next)),
     };

@@ -6,7 +6,9 @@ import { followsRedis } from './primary.js';
 import { shellWord } from './shell.js';
 import { command, info } from './status.js';
 
-const otherNames = { ADDR: 'client-addr', KEY: 'only-key', EXCEPT: 'except-prefix', ONCONFLICT: 'on-conflict', BYFIELD: 'by-field' };
+const otherNames = {
+  ADDR: 'client-addr', KEY: 'only-key', EXCEPT: 'except-prefix', ONCONFLICT: 'on-conflict', BYFIELD: 'by-field', ONLYFIELD: 'only-field',
+};
 const withoutValue = ['EXACT', 'UNNAMED', 'WHOLE', 'PARTIAL', 'BYFIELD'];
 const withKey = ['PREFIX', 'KEY', 'EXCEPT'];
 

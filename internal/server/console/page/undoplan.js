@@ -49,11 +49,11 @@ function remark(part) {
 }
 
 // partsTable has a row for each key in a list of parts. The whole list has at least total parts.
-export function partsTable(list, total, heading, from, to) {
+export function partsTable(list, total, heading, from, to, byWriter = to === 'found') {
   const keys = [...Map.groupBy(list.map(fields), (p) => `${p.get('db')} ${p.get('key')}`).values()];
   const cut = list.length === shortList || list.length < total;
   // Green is for what an undo gives. What a writer has left is marked, but not as good.
-  return el('div', { className: to === 'found' ? 'parts found' : 'parts' }, table(['key', 'database', heading], keys.map((parts) => [
+  return el('div', { className: byWriter ? 'parts found' : 'parts' }, table(['key', 'database', heading], keys.map((parts) => [
     keyButton(parts[0].get('key'), parts[0].get('db')), String(parts[0].get('db')),
     el('div', {}, ...parts.flatMap((p) => [partLine(p, from, to), remark(p)])),
   ]), { minor: [1], wide: 2 }), cut && small(`These are ${amount(list.length)} of the fields and values, by database and key.`));
@@ -64,7 +64,8 @@ function toCheck(result, field, noun, ...explanation) {
   const n = result.get(field);
   return n > 0 && el('div', { className: field === 'conflicts' ? 'conflicts' : 'doubts' },
     el('h3', {}, count(n, noun)), ...explanation,
-    partsTable(result.get(`first-${field}`), n, 'before → now', 'former', 'found'));
+    field === 'overwritten' ? partsTable(result.get('first-overwritten'), n, 'before → after the undo', 'former', 'merged', true)
+      : partsTable(result.get(`first-${field}`), n, 'before → now', 'former', 'found'));
 }
 
 // conflicts lists the conflicts. merge, if it is given, is called when the user asks for a merge.
@@ -110,8 +111,29 @@ function sample(result) {
   return first.length <= shortList && prefixesIn(first) < prefixesIn(examples) ? examples : first;
 }
 
+// paths has a row for each path that the selected changes have changed, with a box that limits the undo to it.
+// only is the set of the ticked paths. The dialog makes a new preview when a box changes.
+function paths(result, only) {
+  const list = (result.get('paths') ?? []).map(fields);
+  const about = result.get('paths-sampled') ? 'about ' : '';
+  const text = (p, which) => (p.get(which) === null ? null : showJSON(p.get(which), 120));
+  const box = (path) => el('label', { className: 'check value' },
+    el('input', {
+      type: 'checkbox', ariaLabel: showJSON(path), checked: only.has(path), onchange: () => only.delete(path) || only.add(path),
+    }), showJSON(path));
+  return [
+    list.length > 0 && el('div', { id: 'paths', className: 'parts found' },
+      small('Tick a field to repair only that, and to keep the other work of these changes.'),
+      table(['field', 'changed in', 'for example'], list.map((p) => [
+        box(p.get('path')), about + count(p.get('keys'), 'key'), line(null, text(p, 'from'), text(p, 'to')),
+      ]), { wide: 2 })),
+    result.get('not-json') > 0 && small(`The value of ${about}${count(result.get('not-json'), 'key')} is no JSON object, `,
+      'so it goes back as a whole, or not at all.'),
+  ];
+}
+
 // plan returns the whole preview of an undo. mode is BYFIELD or the value of ONCONFLICT, and choose selects another one.
-export function plan(result, mode, choose) {
+export function plan(result, mode, choose, only) {
   const [keys, repairable] = [result.get('keys'), result.get('repairable')];
   const about = result.get('sampled') ? 'about ' : '';
   const merges = mode === 'MERGE' || mode === 'BYFIELD';
@@ -119,6 +141,7 @@ export function plan(result, mode, choose) {
     ...result.get('selected').slice(0, mostPrefixes).map(fields).map(selectedLine),
     el('h3', {}, keys ? count(keys, 'key changes', 'keys change') : 'Nothing would change'),
     prefixes(result),
+    ...paths(result, only),
     keys > 0 && partsTable(sample(result), keys, 'now → after the undo', 'found', merges ? 'merged' : 'former'),
     ...remarks(result, mode),
     repairable > 0 && el('p', { className: 'note' }, `In ${about}${count(repairable, 'key')}, others have only saved a bad value again. `,
@@ -129,7 +152,7 @@ export function plan(result, mode, choose) {
     toCheck(result, 'collisions', 'collision',
       small('The application has gone on without the lost data. If it numbers its records with a counter in kevy, ',
         'new records have got the numbers of old ones. Then stop the writers first.')),
-    toCheck(result, 'overwritten', 'overwritten change', small('Another write has replaced these since. The merge keeps its value.')),
+    toCheck(result, 'overwritten', 'overwritten change', small('The undo can’t repair these. Unless a note says more, another write has replaced them since.')),
     result.get('returned') > 0 && small('If your application deleted a key while it was missing, delete it again.'),
   ];
 }
