@@ -253,7 +253,8 @@ func TestLifeOfNodes(t *testing.T) {
 func TestNodeUserWithoutPsync(t *testing.T) {
 	tier.Long(t)
 	g := group.Start(t, group.Options{Flags: []string{
-		"--user", "node on >p ~* &* +@admin", "--masteruser", "node", "--masterauth", "p", "--rename-command", `PSYNC ""`,
+		"--user", "node on >p ~* &* +@admin", "--masteruser", "node", "--masterauth", "p",
+		"--rename-command", "PSYNC", "",
 	}})
 	g.WaitInSync().Must("SET", "k", "v")
 }
