@@ -84,7 +84,7 @@ type Stats struct {
 func (x *Index) Stats() Stats {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	return Stats{x.clock, x.decoded.Load(), x.termBytes + x.pageBytes + x.names.bytes()}
+	return Stats{x.clock, x.decoded.Load(), x.termBytes + x.pageBytes + int(x.names.bytes.Load())}
 }
 
 // term returns the term of a prefix, and adds it if it is new. REQUIRES: mu held.

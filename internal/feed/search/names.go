@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"math"
 	"sync"
+	"sync/atomic"
 
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -20,12 +21,14 @@ const (
 type names struct {
 	mu         sync.Mutex
 	young, old map[frameID]*log.Frame
-	youngBytes int
-	oldBytes   int
+	youngBytes int64
 
+	// These are stored under mu. While all values are small, readers only load them.
+
+	bytes atomic.Int64 // about how much memory the frames take
 	// A small frame is as quickly read from the log. But between large ones, that would need a seek
 	// for each. So frames are kept for as long as the values that were left out pay for them.
-	credit int
+	credit atomic.Int64
 }
 
 type frameID struct {
@@ -43,33 +46,28 @@ func (n *names) get(shard int, at log.Cursor) *log.Frame {
 	return n.old[frameID{shard, at}]
 }
 
-// bytes returns about how much memory the frames take.
-func (n *names) bytes() int {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.youngBytes + n.oldBytes
-}
-
 // add keeps a frame that was read from the log, if that pays.
 func (n *names) add(shard int, f *log.Frame, e *effect.Effect) {
 	payload := payloadWithoutValues(f, e)
-	cost := nameCost + len(f.Key) + len(payload)
+	cost := int64(nameCost + len(f.Key) + len(payload))
+	gain := int64(len(f.Payload)+len(f.Old)) - 2*cost
+	if cost > longestName || n.credit.Load()+gain <= 0 {
+		return
+	}
 
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.credit = max(0, min(n.credit+len(f.Payload)+len(f.Old)-2*cost, namesBytes))
-	if n.credit == 0 || cost > longestName {
-		return
-	}
+	n.credit.Store(max(0, min(n.credit.Load()+gain, namesBytes)))
 	if n.youngBytes+cost > namesBytes {
 		n.age()
 	}
 	if n.young == nil {
 		n.young = map[frameID]*log.Frame{}
 	}
+	n.youngBytes += cost
+	n.bytes.Add(cost)
 
 	// A copy of the whole struct would keep the reader's buffer alive, through its author.
-	n.youngBytes += cost
 	n.young[frameID{shard, f.Cursor}] = &log.Frame{
 		Cursor: f.Cursor, Key: bytes.Clone(f.Key), Payload: bytes.Clone(payload), TimeMS: f.TimeMS, Sum: f.Sum,
 		Txn: f.Txn, Mask: f.Mask, Group: f.Group, Op: f.Op, Cause: f.Cause, DB: f.DB, Single: f.Single,
@@ -80,8 +78,9 @@ func (n *names) add(shard int, f *log.Frame, e *effect.Effect) {
 
 // age drops the old generation. REQUIRES: mu held.
 func (n *names) age() {
-	n.old, n.oldBytes = n.young, n.youngBytes
-	n.young, n.youngBytes = nil, 0
+	n.bytes.Store(n.youngBytes)
+	n.old, n.young = n.young, nil
+	n.youngBytes = 0
 }
 
 // payloadWithoutValues returns what a frame needs of its payload to name its keys: nothing for one
@@ -112,7 +111,7 @@ func (x *Index) AgeNames() {
 // nextName returns the next frame if another reader has left it in the index, or else nil.
 func (r *Reader) nextName() *log.Frame {
 	x := r.q.x
-	if x.names.bytes() == 0 {
+	if x.names.bytes.Load() == 0 {
 		return nil
 	}
 	shard, at := r.log.Shard(), r.Cursor()
