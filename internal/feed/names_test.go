@@ -116,3 +116,26 @@ func TestNamesChangeNoEvents(t *testing.T) {
 		}
 	}
 }
+
+// TestNameOfHalfATransaction has a sealed transaction whose first value pays only for its own name.
+// The second cache must read the rest of it from the log, although that has another prefix.
+func TestNameOfHalfATransaction(t *testing.T) {
+	b := newShardsBed(t, log.Options{SegmentBytes: 64 << 10})
+	position := b.now()
+	b.commit("SET user:1 " + strings.Repeat("x", 700) + ", SET other 1")
+	b.commit("SET user:2 1")
+	for i := 0; b.dir.Log(0).Segments() < 3; i++ {
+		b.commit(fmt.Sprintf("SET other:%d 1", i))
+		if err := b.dir.Log(0).Sync(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if n, err := b.dir.Seal(); n == 0 || err != nil {
+		t.Fatalf("sealed %d: %v", n, err)
+	}
+	for range 2 {
+		if got := fmt.Sprint(b.namesAfter(position, "KEYSONLY PREFIX user: COUNT 1")); got != "[[user:1] [user:2]]" {
+			t.Errorf("the replies are %s", got)
+		}
+	}
+}
