@@ -18,7 +18,7 @@ func registerACL(r registry) {
 	r["acl|genpass"] = func(s *session, args [][]byte) { acl.GenPass(s.w, args) }
 	r["acl|getuser"] = func(s *session, args [][]byte) { s.srv.access.users.GetUser(s.w, args) }
 	r["acl|list"] = func(s *session, _ [][]byte) {
-		s.replyUsers(func(u *acl.User) string { return "user " + u.Name + " " + u.String() })
+		s.replyUsers(func(u *acl.User) string { return "user " + u.Name + " " + acl.AsListed(u.String()) })
 	}
 	r["acl|load"] = aclChange
 	r["acl|log"] = func(s *session, args [][]byte) { s.srv.access.log.Command(s.w, args, s.srv.eng.Now()) }

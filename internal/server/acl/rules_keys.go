@@ -120,7 +120,16 @@ func (k *keyRules) String() string {
 	heads := [...]string{reads: "%R~", writes: "%W~", reads | writes: "~"}
 	var words []string
 	for _, r := range k.list {
-		words = append(words, heads[r.access]+string(r.pattern))
+		word := heads[r.access] + string(r.pattern)
+		if word == "~*" { // from %R~* %W~*. It lacks the empty key, and other patterns may follow it.
+			word = "%RW~*"
+		}
+		words = append(words, word)
 	}
 	return strings.Join(words, " ")
 }
+
+var starRule = regexp.MustCompile(`(^| \(?)%RW~\*( |$)`)
+
+// AsListed returns rules as Redis shows them, which writes %RW~* as ~*. They may not load again.
+func AsListed(rules string) string { return starRule.ReplaceAllString(rules, "$1~*$2") }

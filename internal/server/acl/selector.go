@@ -71,7 +71,7 @@ func (s *selector) seal() {
 // allowsAll reports whether no request needs a check.
 func (s *selector) allowsAll() bool { return s.commands.allowAll() && s.keys.all && s.channels.all }
 
-// String returns the rules as ACL LIST shows them.
+// String returns the rules as files have them.
 func (s *selector) String() string {
 	words := []string{s.keys.String(), "resetchannels", s.channels.String(), s.commands.String()}
 	if s.channels.all {

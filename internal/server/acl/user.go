@@ -229,12 +229,12 @@ type Permissions struct{ Commands, Keys, Channels string }
 func (u *User) Selectors() []Permissions {
 	out := make([]Permissions, len(u.selectors))
 	for i, s := range u.selectors {
-		out[i] = Permissions{s.commands.String(), s.keys.String(), s.channels.String()}
+		out[i] = Permissions{s.commands.String(), AsListed(s.keys.String()), s.channels.String()}
 	}
 	return out
 }
 
-// String returns the user's rules, as ACL LIST and files have them after "user NAME".
+// String returns the user's rules, as files have them after "user NAME".
 func (u *User) String() string {
 	words := u.Flags()
 	for _, p := range u.Passwords {
