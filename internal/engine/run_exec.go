@@ -363,7 +363,7 @@ func (g *group) foldCopy(p *command.Planned, ef effect.Effect) error {
 	})
 	own := &g.planned[len(g.planned)-1]
 	if own.Effect.Op == effect.Function {
-		g.keepLibraries(sh)
+		g.keepLibraries(sh, &own.Effect)
 	}
 	own.Effect.EachKey(func(key []byte) { g.undo.keep(sh, own.Effect.DB, key) })
 

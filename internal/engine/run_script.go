@@ -58,16 +58,31 @@ func (g *group) nested(c *command.Ctx, local func(*command.Ctx) error) error {
 // locks of all shards.
 func (e *Engine) Libraries() *state.Libraries { return e.shards[0].dbs.First().Libraries() }
 
-// keepLibraries saves the libraries of functions as they are now, for rollback.
-func (g *group) keepLibraries(sh *shard) {
-	at := len(g.undo.effects)
-	sh.dbs.First().Libraries().RebuildLibraries(func(ef *effect.Effect) bool {
-		g.undo.effects = append(g.undo.effects, command.Planned{Shard: sh.id, Effect: copyEffect(ef)})
-		return true
-	})
-	slices.Reverse(g.undo.effects[at:])
-	g.undo.effects = append(g.undo.effects, command.Planned{
-		Shard:  sh.id,
-		Effect: effect.Effect{Op: effect.Function, Args: [][]byte{[]byte("FLUSH")}},
-	})
+// keepLibraries saves the libraries of functions that ef changes, for rollback.
+func (g *group) keepLibraries(sh *shard, ef *effect.Effect) {
+	save := func(args ...string) {
+		undo := effect.Effect{Op: effect.Function}
+		for _, a := range args {
+			undo.Args = append(undo.Args, []byte(a))
+		}
+		g.undo.effects = append(g.undo.effects, command.Planned{Shard: sh.id, Effect: undo})
+	}
+
+	// The effect is FLUSH, DELETE name, or LOAD REPLACE code.
+	changed := sh.dbs.First().Libraries().List()
+	if n := len(ef.Args); n > 1 {
+		name := string(ef.Args[n-1])
+		if n > 2 {
+			name, _ = state.LibraryName(ef.Args[n-1])
+		}
+		at := slices.IndexFunc(changed, func(l state.Library) bool { return l.Name == name })
+		if at < 0 {
+			save("DELETE", name)
+			return
+		}
+		changed = changed[at : at+1]
+	}
+	for _, l := range changed {
+		save("LOAD", "REPLACE", l.Code)
+	}
 }

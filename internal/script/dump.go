@@ -72,7 +72,7 @@ func (rt *Runtime) restore(c *command.Ctx) {
 // ones there are.
 func (rt *Runtime) tryAll(codes [][]byte, policy string) (libs []*library, bad string) {
 	fs := rt.sync()
-	fresh := &functions{ip: fs.ip, libs: make(map[string]*library), byName: make(map[string]*function)}
+	fresh := newFunctions(fs.ip)
 	replaced := make(map[string]bool)
 	for _, b := range codes {
 		code := string(b)
@@ -90,7 +90,7 @@ func (rt *Runtime) tryAll(codes [][]byte, policy string) (libs []*library, bad s
 		if dup := fresh.clash(l, nil); dup != "" {
 			return nil, "Function " + dup + " already exists"
 		}
-		fresh.link(l)
+		fresh.replace(name, l)
 		libs = append(libs, l)
 		replaced[name] = true
 	}

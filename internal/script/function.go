@@ -7,7 +7,6 @@ import (
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/resp"
-	"github.com/kevydb/kevy/state"
 )
 
 // changeLibraries is the row that plans an effect on the libraries: its arguments are the effect's.
@@ -64,45 +63,20 @@ func (rt *Runtime) Sync() { rt.sync() }
 // sync derives the compiled functions from the libraries that the state has. REQUIRES: the locks of
 // all shards.
 func (rt *Runtime) sync() *functions {
-	libs := rt.eng.Libraries()
-	if rt.fns != nil && rt.fns.of == libs {
-		return rt.fns
+	if rt.fns == nil {
+		rt.fns = newFunctions(newInterp(rt, true))
+		rt.declared.Store(rt.fns)
 	}
-	rt.fns = rt.derive(libs, rt.fns)
-	rt.libraries.Store(int64(len(rt.fns.libs)))
-	rt.functions.Store(int64(len(rt.fns.byName)))
-	rt.declared.Store(&rt.fns.byName)
-	return rt.fns
-}
-
-// derive compiles libraries, except those that are compiled already. One that does not compile any
-// more is left out; it stays in the state.
-func (rt *Runtime) derive(libs *state.Libraries, old *functions) *functions {
-	fs := &functions{of: libs, libs: make(map[string]*library), byName: make(functionIndex)}
-	if old != nil {
-		fs.ip = old.ip
-	} else {
-		fs.ip = newInterp(rt, true)
-	}
-	for _, l := range libs.List() {
-		if old != nil && old.libs[l.Name] != nil && old.libs[l.Name].code == l.Code {
-			fs.link(old.libs[l.Name])
-			continue
-		}
-		name, body, bad := metadata(l.Code)
-		var lib *library
-		if bad == "" {
-			lib, bad = fs.compile(name, l.Code, body, 0)
-		}
-		if bad != "" {
+	if libs := rt.eng.Libraries(); rt.fns.of != libs {
+		rt.fns.follow(libs, func(name, bad string) {
 			if rt.Log != nil {
-				rt.Log(LogWarning, "library "+l.Name+" can't be loaded: "+strings.TrimSpace(bad))
+				rt.Log(LogWarning, "library "+name+" can't be loaded: "+strings.TrimSpace(bad))
 			}
-			continue
-		}
-		fs.link(lib)
+		})
+		rt.libraries.Store(int64(len(rt.fns.libs)))
+		rt.functions.Store(int64(len(rt.fns.byName)))
 	}
-	return fs
+	return rt.fns
 }
 
 // change plans an effect on the libraries. REQUIRES: as Run.
@@ -123,7 +97,7 @@ func (rt *Runtime) change(c *command.Ctx, args ...string) error {
 // runFcall is FCALL and FCALL_RO.
 func (rt *Runtime) runFcall(c *command.Ctx, h *Host) {
 	fs := rt.sync()
-	f := fs.byName.find(c.Args[1])
+	f := fs.find(c.Args[1])
 	if f == nil {
 		c.W.Error("ERR Function not found")
 		return
@@ -174,14 +148,14 @@ func (rt *Runtime) loadLibrary(c *command.Ctx) {
 
 // adopt puts libraries that are compiled into the state, and replies.
 func (rt *Runtime) adopt(c *command.Ctx, fs *functions, libs []*library, ok func(*resp.Writer)) {
+	defer rt.sync()
 	for _, l := range libs {
 		if err := rt.change(c, "LOAD", "REPLACE", l.code); err != nil {
 			c.W.Error(refused(err))
 			return
 		}
-		fs.libs[l.name] = l // found by derive
+		fs.replace(l.name, l)
 	}
-	rt.sync()
 	ok(c.W)
 }
 

@@ -26,6 +26,7 @@ type library struct {
 
 // function is a registered function.
 type function struct {
+	library *library
 	name    string
 	desc    string
 	hasDesc bool
@@ -35,51 +36,6 @@ type function struct {
 
 // names returns the names of the functions in order.
 func (l *library) names() []string { return slices.Sorted(maps.Keys(l.funcs)) }
-
-// functions are compiled libraries and the state they live in.
-type functions struct {
-	of     *state.Libraries // what they were made from
-	ip     *interp
-	libs   map[string]*library
-	byName functionIndex // does not change after derive has returned
-}
-
-// functionIndex has functions by their names in lower case, because FCALL ignores case.
-type functionIndex map[string]*function
-
-// find returns the function with this name, or nil.
-func (x functionIndex) find(name []byte) *function {
-	if f := x[string(name)]; f != nil { // no allocation
-		return f
-	}
-	return x[strings.ToLower(string(name))]
-}
-
-// link adds a library's functions.
-func (fs *functions) link(l *library) {
-	fs.libs[l.name] = l
-	for name, f := range l.funcs {
-		fs.byName[strings.ToLower(name)] = f
-	}
-}
-
-// clash returns the name of a function of l that another library has, or "". Libraries whose names
-// are in without do not count.
-func (fs *functions) clash(l *library, without map[string]bool) string {
-	for _, other := range fs.libs {
-		if other.name == l.name || without[other.name] {
-			continue
-		}
-		for name := range l.funcs {
-			for theirs := range other.funcs {
-				if strings.EqualFold(name, theirs) {
-					return name
-				}
-			}
-		}
-	}
-	return ""
-}
 
 // metadata reads a library's header line. bad is an error without its code, or "".
 func metadata(code string) (name, body, bad string) {
@@ -129,7 +85,7 @@ func validName(s string) bool {
 func CheckLibrary(code string) (bad string) {
 	name, body, bad := metadata(code)
 	if bad == "" {
-		_, bad = New(nil).derive(&state.Libraries{}, nil).compile(name, code, body, loadTimeout)
+		_, bad = newFunctions(newInterp(New(nil), true)).compile(name, code, body, loadTimeout)
 	}
 	if bad != "" {
 		bad = "ERR " + bad
@@ -223,7 +179,7 @@ func (ip *interp) register(c *lua.Call) int {
 	if bad != "" {
 		return ip.raise(c, bad)
 	}
-	ip.load.funcs[f.name] = f
+	f.library, ip.load.funcs[f.name] = ip.load, f
 	return 0
 }
 

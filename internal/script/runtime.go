@@ -32,7 +32,7 @@ type Runtime struct {
 	libraries, functions atomic.Int64 // counts, for FUNCTION STATS
 
 	// declared has the functions, for reading their flags without the shard locks.
-	declared atomic.Pointer[functionIndex]
+	declared atomic.Pointer[functions]
 
 	scriptMemory int         // what the values of scripts may take, in bytes
 	allowAll     atomic.Bool // DEBUG SET-DISABLE-DENY-SCRIPTS
