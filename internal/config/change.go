@@ -31,7 +31,11 @@ func (c *Config) Show(patterns []string, match func(pattern, name string) bool) 
 			}
 			shown[name] = true
 		}
-		pairs = append(pairs, Pair{as, c.text(k)})
+		value := c.text(k)
+		if c.lacksLog(k) {
+			value = "no"
+		}
+		pairs = append(pairs, Pair{as, value})
 	}
 
 	ix := table()
@@ -62,6 +66,9 @@ func (c *Config) Change(pairs []Pair) (next *Config, changed []*Key, err error) 
 	}
 	next = c.Clone()
 	for i, k := range rows {
+		if c.lacksLog(k) {
+			continue // it is no, and stays so
+		}
 		if err := next.Set(k, pairs[i].Value); err != nil {
 			return nil, nil, SetFailed(ascii.Lower(pairs[i].Name), err)
 		}
@@ -108,7 +115,7 @@ func (c *Config) changeable(pairs []Pair) ([]*Key, error) {
 			return nil, SetFailed(p.Name, errArchiveLocked)
 		case c.Diskless && slices.Contains(fixedInMemory, k.Name) && !c.has(k, p.Value):
 			return nil, SetFailed(p.Name, errInMemory)
-		case c.Diskless && k.Name == "appendonly": // OK would promise that the keys survive a restart
+		case c.lacksLog(k) && !ascii.EqualFold(p.Value, "no"): // OK would promise that keys survive a restart
 			return nil, SetFailed(p.Name, errInMemory)
 		case k.Name == "dbfilename" && !c.maySetDBFilename(p.Value):
 			return nil, SetFailed(p.Name, errDBFileLive)

@@ -18,11 +18,16 @@ var aboutAccess = regexp.MustCompile(`tls|ssl|auth|pass|pwd|secret|cert|cipher|c
 // ownFamily matches the names that only kevy has. No newer Redis explains an unknown one.
 var ownFamily = regexp.MustCompile(`^(archive|console|feed|history|metrics|snapshot)(-|$)`)
 
+// commandWords begin a line that was pasted from a client, a shell or a container's definition.
+var commandWords = []string{"config", "redis-cli", "valkey-cli", "redis-server", "valkey-server", "sudo", "export"}
+
 // isSwallowed reports whether a word of a value was evidently meant for the server itself. With
-// "--server-threads 2 redis.conf", ignoring the value would ignore the file and its password.
+// "--server-threads 2 redis.conf", ignoring the value would ignore the file and its password. So
+// it would with a pasted line such as "redis-cli config set requirepass sesame".
 func isSwallowed(word string) bool {
 	name, _, _ := strings.Cut(strings.ToLower(strings.TrimLeft(word, "-")), "=")
-	return strings.HasSuffix(word, ".conf") || (word[0] == '-' && slices.Contains(parameterNames(), name))
+	return strings.HasSuffix(word, ".conf") ||
+		((word[0] == '-' || aboutAccess.MatchString(name)) && slices.Contains(parameterNames(), name))
 }
 
 // typoDistance is how many wrong characters make a name a typing error. Two swapped ones count two.
@@ -36,7 +41,8 @@ func newerParameter(name, value string) *parameter {
 		return strings.HasPrefix(known, name) || distance(name, known, typoDistance+1) <= typoDistance
 	}
 	if !plainName.MatchString(name) || aboutAccess.MatchString(name) || ownFamily.MatchString(name) ||
-		slices.ContainsFunc(parameterNames(), near) || slices.ContainsFunc(strings.Fields(value), isSwallowed) {
+		slices.Contains(commandWords, name) || slices.ContainsFunc(parameterNames(), near) ||
+		slices.ContainsFunc(strings.Fields(value), isSwallowed) {
 		return nil
 	}
 	return &parameter{name: name, unknown: true}

@@ -132,6 +132,10 @@ var parameters = []struct {
 		names:  "lua-replicate-commands=yes",
 	},
 	{
+		reason: "scripts never get getfenv, setfenv or newproxy",
+		names:  "lua-enable-deprecated-api=no lua-enable-insecure-api=no",
+	},
+	{
 		reason: "a replica's log is that of its primary, and replicas continue from their logs",
 		names: "replica-read-only replica-lazy-flush replica-ignore-maxmemory replica-ignore-disk-write-errors " +
 			"repl-disable-tcp-nodelay repl-diskless-sync repl-diskless-sync-delay " +
@@ -282,6 +286,9 @@ func (c *Config) readRenames(all []given) error {
 		name, to, two := strings.Cut(g.text, " ")
 		if !two || name == "" || strings.Contains(to, " ") {
 			return fmt.Errorf("%s takes the name of a command, and its new name or \"\" (given: %q)", g.where, g.text)
+		}
+		if to == `""` { // --rename-command 'FLUSHALL ""' is one argument, whose quotes no shell removes
+			to = ""
 		}
 		c.Renames = append(c.Renames, Rename{name, to, g.where})
 	}

@@ -248,7 +248,7 @@ func redisPersistenceKeys() []Key {
 	return []Key{
 		{
 			Name: "appendonly", Kind: Enum, Default: "yes", Enum: []string{"yes"},
-			Help: "always yes: the log is the primary data structure",
+			Help: "yes, unless in-memory: the log is the primary data structure",
 		},
 		flag("no-appendfsync-on-rewrite", "no"),
 		flag("aof-load-truncated", "yes"),

@@ -127,6 +127,7 @@ func TestRedisFileErrors(t *testing.T) {
 		"bind ::1 # local":                   ":1: bind: a comment needs a line of its own",
 		"xyzzy 1":                            ":1: unknown parameter xyzzy",
 		"# a comment\rrequirepass hunter2\r": ":1: a line ends with CR alone",
+		"CONFIG SET requirepass hunter2":     ":1: the line is a command",
 		"port 1 2":                           ":1: port takes one value",
 		"port 1 # x":                         "a comment needs a line of its own",
 		"port = 1":                           "kevy --config FILE",
@@ -159,6 +160,18 @@ func TestRedisFileErrors(t *testing.T) {
 	_, err := Load([]string{conf(t, strings.Repeat("x\n", 1000))}, nil, io.Discard)
 	if err == nil || strings.Count(err.Error(), "\n") != maxFaults {
 		t.Errorf("a thousand wrong lines: %v", err)
+	}
+}
+
+// Hardened files turn off what kevy does not have, and remove commands.
+func TestHardening(t *testing.T) {
+	file := conf(t, "lua-enable-deprecated-api no\nlua-enable-insecure-api no\n")
+	c, err := Load([]string{file, "--rename-command", `FLUSHALL ""`}, nil, io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(c.Renames) != 1 || c.Renames[0].To != "" {
+		t.Errorf("the commands get the names %q", c.Renames)
 	}
 }
 

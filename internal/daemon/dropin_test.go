@@ -37,6 +37,11 @@ func TestUnknownParameters(t *testing.T) {
 		"config-file redis.conf":          false,
 		"server-threads 2 redis.conf":     false,
 		"server-threads 2 -requirepass x": false,
+
+		"CONFIG SET requirepass sesame": false,
+		"config set maxmemory 1gb":      false,
+		"set requirepass sesame":        false,
+		"redis-cli ping":                false,
 	} {
 		file := filepath.Join(t.TempDir(), "redis.conf")
 		if err := os.WriteFile(file, []byte(line+"\nport 7000\n"), 0o600); err != nil {

@@ -49,6 +49,8 @@ func TestInMemory(t *testing.T) {
 	if got := client.ParseInfo(v.Lines("INFO"))["aof_enabled"]; got != "0" {
 		t.Errorf("aof_enabled is %q, and nothing is on disk", got)
 	}
+	v.want("CONFIG SET appendonly no", "OK")
+	v.want("CONFIG GET appendonly", "appendonly no")
 	if rss, _ := client.ParseInfo(v.Lines("INFO")).Int("used_memory_rss"); !tier.Race && (rss == 0 || rss > 150<<20) {
 		t.Errorf("the server takes %d bytes", rss)
 	}
