@@ -436,6 +436,7 @@ func (d *Dir) newLog(s *shardScan) *Log {
 	seg.index = s.index
 	seg.index.end(s.end.pos)
 	seg.end.Store(s.end.pos)
+	seg.noteEnd(s.end.off, s.end.timeMS)
 
 	l.w.seg, l.w.bytes, l.w.alloc, l.w.tail = seg, bytes, s.end.pos, s.end
 	if n := len(seg.index.entries); n > 0 {

@@ -197,13 +197,10 @@ type SegmentInfo struct {
 // LastMS is the time before the segment.
 //
 // The file of a segment that has ended may be replaced by a sealed one, or dropped, at any time.
-// The list is empty only after Examine, for a shard without any readable segment.
+// The list is empty only after Examine, for a shard without any readable segment. It does not wait
+// for a write that is under way, so INFO may ask while the disk stalls.
 func (l *Log) SegmentList() []SegmentInfo {
-	// The tail must be that of the last segment in the list: no segment begins while wmu is held.
-	l.wmu.Lock()
-	segs, tail := l.segments(), l.w.tail
-	l.wmu.Unlock()
-	segs = slices.DeleteFunc(segs, func(s *segment) bool { return s.absent })
+	segs := slices.DeleteFunc(l.segments(), func(s *segment) bool { return s.absent })
 	list := make([]SegmentInfo, len(segs))
 
 	for i, s := range segs {
@@ -226,7 +223,7 @@ func (l *Log) SegmentList() []SegmentInfo {
 	if len(list) == 0 {
 		return list
 	}
-	last := &list[len(list)-1]
-	last.End, last.LastMS, last.LastTxn = tail.off, tail.timeMS, l.LastTxn()
+	last, newest := &list[len(list)-1], segs[len(segs)-1]
+	last.End, last.LastMS, last.LastTxn = newest.endOff.Load(), newest.endMS.Load(), l.LastTxn()
 	return list
 }

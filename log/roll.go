@@ -287,6 +287,7 @@ func (l *Log) use(next *nextSegment, genPos int64) error {
 
 	handle := next.seg.adopt(next.file)
 	next.seg.genPos, next.seg.cache = genPos, &l.dir.cache
+	next.seg.noteEnd(next.seg.base, w.tail.timeMS)
 
 	l.segMu.Lock()
 	l.segs = append(l.segs, next.seg)

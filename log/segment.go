@@ -31,10 +31,20 @@ type segment struct {
 	absent        bool                   // a placeholder without a file: see endAtStart
 	mayBeLonger   bool                   // it is the newest of a read-only Dir: another process may append after end
 
+	// While it is the newest segment: the offset after the frames written, and the time of the last.
+	endOff atomic.Uint64
+	endMS  atomic.Int64
+
 	mu     sync.Mutex // guards the rest
 	open   *handle    // nil: not open
 	index  seekIndex
 	places [numPlaces]place // where readers have stopped, by offset modulo leftPlaces
+}
+
+// noteEnd records where the written frames end, for those who must not wait for a write.
+func (s *segment) noteEnd(off uint64, timeMS int64) {
+	s.endMS.Store(timeMS)
+	s.endOff.Store(off)
 }
 
 // path returns the name of the segment's file.

@@ -262,6 +262,7 @@ func (l *Log) writeOut() error {
 	w.bytes += w.tail.pos - pos
 	l.writtenBytes.Store(w.bytes)
 	w.seg.end.Store(w.tail.pos)
+	w.seg.noteEnd(w.tail.off, w.tail.timeMS)
 	w.alloc = max(w.alloc, w.tail.pos) // see TryReserve
 	l.writtenTxn.Store(w.tail.txn)
 	g.written.Store(w.outNext)
