@@ -224,6 +224,7 @@ func (l *Log) SegmentList() []SegmentInfo {
 		return list
 	}
 	last, newest := &list[len(list)-1], segs[len(segs)-1]
-	last.End, last.LastMS, last.LastTxn = newest.endOff.Load(), newest.endMS.Load(), l.LastTxn()
+	last.End, last.LastMS = newest.endOff.Load(), newest.endMS.Load()
+	last.LastTxn = l.LastTxn()
 	return list
 }

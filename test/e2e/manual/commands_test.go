@@ -38,6 +38,7 @@ var notOnPages = map[string]string{
 	"bench/peers.sh":             ".ci/run",
 	"python3 follow.py":          "test/clients/run",
 	"python3 -m pip uninstall":   "TestUpgradeOverFormerName in test/e2e/cache",
+	"kevy undo --id ID":          "TestGuttedHashComesBack in test/e2e/upgrade",
 	"make full FOLDERS=":         "TestFullForSomeFolders",
 	"make ci":                    "it runs .ci/run, which runs this test",
 	"apt install python3-redis":  "the step clients of .ci/run installs it without questions",

@@ -183,7 +183,9 @@ func (s *shop) serve(client, key string) {
 func (s *shop) open(seed int) {
 	s.reset()
 	s.rng, s.history = rand.New(rand.NewPCG(uint64(seed), 4)), nil
-	s.noFormer, s.spoiled, s.changedSince = map[string]bool{}, map[string]bool{}, map[string]bool{}
+	s.noFormer = map[string]bool{}
+	s.spoiled = map[string]bool{}
+	s.changedSince = map[string]bool{}
 	s.removedSeen = map[bool]bool{}
 	keys := []string{shopKeys[s.rng.IntN(len(shopKeys))], shopKeys[s.rng.IntN(len(shopKeys))]}
 	for _, key := range keys {
