@@ -21,6 +21,14 @@ func TestGuidesOnTheChecklistServer(t *testing.T) {
 			_, metrics := proc.KevyAndPort(t)
 			p.run(strings.Replace(configure, "9121", fmt.Sprint(metrics), 1))
 
+			// The checklist's server has begun the archive that the backup guide continues.
+			if guide == "backup" {
+				p.run(`./kevy --config kevy.toml >checklist.log 2>&1 &
+					until ./kevy ping; do sleep 0.1; done
+					REDISCLI_AUTH=change-me-1 redis-cli --user admin SET greeting hello PX 1
+					kill $! && wait $! && ls /var/backups/kevy/*`)
+			}
+
 			// Only a guide's first start is replaced. The later ones must keep the users by themselves.
 			p.env = append(p.env, "REDISCLI_AUTH=change-me-1")
 			p.names = append([]string{
