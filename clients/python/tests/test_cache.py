@@ -5,7 +5,7 @@ import threading
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from typing import NoReturn
+from typing import Any, NoReturn
 
 import pytest
 import redis
@@ -62,6 +62,20 @@ def test_many_keys_take_one_load(server: Server, cache: Cache) -> None:
     keys = ["user:b", "user:a", "user:c", "user:b"]
     assert cache.get_many(keys, load) == cache.get_many(keys, load) == [b"2", b"1", None, b"2"]
     assert loads == [["user:b", "user:c"], ["user:c"]]
+
+
+def test_subclass_may_have_its_own_get_many(server: Server) -> None:
+    class Threads(Cache):
+        def get_many(self, keys: Any, load: Any) -> Any:
+            return {key: self.get(key, load) for key in keys}
+
+    class Tasks(AsyncCache):
+        async def get_many(self, keys: Any, load: Any) -> Any:
+            return {key: await self.get(key, load) for key in keys}
+
+    with Threads(server.url, "user:") as threads, Tasks(server.url, "user:") as tasks:
+        assert threads.get_many(["user:a"], len) == {"user:a": 6}
+        assert asyncio.run(tasks.get_many(["user:a"], lambda _: asyncio.sleep(0, 6))) == {"user:a": 6}
 
 
 def test_clear_also_drops_loads(cache: Cache) -> None:

@@ -124,7 +124,7 @@ class _Base:
             raise Error("the cache is closed")
         return name
 
-    def _read(self, keys: Iterable[K]) -> Read[K]:
+    def _admit_all(self, keys: Iterable[K]) -> Read[K]:
         if isinstance(keys, str | bytes):
             raise TypeError("get_many needs a list of keys")
         listed = list(keys)
@@ -150,14 +150,18 @@ class Cache(_Base):
         cached.
         """
         value: V = self._table.hit(self._admit(key))
-        return self.get_many([key], lambda _: [_not_async(load(key))])[0] if value is NOTHING else value
+        if value is not NOTHING:
+            return value
+
+        # Not self.get_many: a subclass may have its own, which calls get.
+        return Cache.get_many(self, [key], lambda _: [_not_async(load(key))])[0]
 
     def get_many(self, keys: Iterable[K], load: Callable[[list[K]], Iterable[V]]) -> list[V]:
         """Does what get does for each key, and returns the values in their order.
 
         load gets all keys that are neither cached nor being loaded. It returns a value for each, as MGET does.
         """
-        read = self._read(keys)
+        read = self._admit_all(keys)
         for own in read.attempts():
             with read:
                 read.store(_not_async(load(own)) if own else [])
@@ -178,11 +182,11 @@ class AsyncCache(_Base):
         async def load_one(_: list[K]) -> list[V]:
             return [await load(key)]
 
-        return (await self.get_many([key], load_one))[0]
+        return (await AsyncCache.get_many(self, [key], load_one))[0]  # see Cache.get
 
     async def get_many(self, keys: Iterable[K], load: Callable[[list[K]], Awaitable[Iterable[V]]]) -> list[V]:
         """Does what Cache.get_many does."""
-        read = self._read(keys)
+        read = self._admit_all(keys)
         for own in read.attempts():
             with read:
                 read.store(await load(own) if own else [])
