@@ -150,6 +150,12 @@ def test_afollow_continues(server: Server) -> None:
 
 
 def test_former_name() -> None:
-    with pytest.warns(DeprecationWarning, match="kevycache"):
-        import kevy
-    assert all(getattr(kevy, name) is getattr(kevycache, name) for name in kevycache.__all__)
+    program = """if True:
+        import pickle
+        event_class = pickle.loads(b"ckevy._follow\\nEvent\\n.")
+        import kevy, kevycache
+        assert event_class is kevycache.Event
+        assert all(getattr(kevy, name) is getattr(kevycache, name) for name in kevycache.__all__)
+    """
+    path = {"PYTHONPATH": str(Path(kevycache.__file__).parents[1])}
+    subprocess.run([sys.executable, "-W", "error", "-c", program], env=os.environ | path, check=True, timeout=100)
