@@ -49,15 +49,15 @@ def test_wrong_use(cache: Cache) -> None:
         cache.get("user:a", len)
 
 
-def test_many_keys_take_one_load(server: Server, cache: Cache) -> None:
-    server.db.mset({"user:a": 1, "user:b": 2})
-    cache.get("user:a", server.db.get)
+def test_many_keys_take_one_load(cache: Cache) -> None:
+    values = {"user:a": b"1", "user:b": b"2"}  # the event of a write to the server could come between the reads
+    cache.get("user:a", values.get)
     loads = []
 
     def load(keys: list[str]) -> list[object]:
         loads.append(keys)
         cache.invalidate("user:c")
-        return [server.db.get(key) for key in keys]
+        return [values.get(key) for key in keys]
 
     keys = ["user:b", "user:a", "user:c", "user:b"]
     assert cache.get_many(keys, load) == cache.get_many(keys, load) == [b"2", b"1", None, b"2"]
