@@ -124,7 +124,7 @@ func TestSharedLoad(t *testing.T) {
 		second, later string
 	}{
 		"user:loaded":      {func(func()) error { return nil }, "first", "first"},
-		"user:failed":      {func(func()) error { return errors.New("no") }, "second", "second"},
+		"user:failed":      {func(func()) error { return errors.New("no") }, "no", "later"},
 		"user:invalidated": {func(func()) error { c.Invalidate("user:invalidated"); return nil }, "first", "later"},
 		"user:cancelled":   {func(cancel func()) error { cancel(); return context.Canceled }, "second", "second"},
 		"user:panicked":    {func(func()) error { panic("loader") }, "second", "second"},

@@ -20,8 +20,9 @@ type ManyLoader[V any] func(ctx context.Context, keys []string) ([]V, error)
 // Get returns the value of a key, from the cache or from load. All callers get the same value, so
 // they must not modify it.
 //
-// Concurrent misses share one load. If it fails, those who have waited share a second one. Errors
-// are not cached: to cache a missing key, let load return a value that stands for it.
+// Concurrent misses share one load, and its error. After a timeout or a cancellation, those who
+// have waited share a second load instead. Errors are not cached: to cache a missing key, let load
+// return a value that stands for it.
 func (c *Cache[V]) Get(ctx context.Context, key string, load Loader[V]) (none V, _ error) {
 	if err := c.checkPrefix(key); err != nil {
 		return none, err
@@ -39,15 +40,13 @@ func (c *Cache[V]) Get(ctx context.Context, key string, load Loader[V]) (none V,
 }
 
 // getOne is the rest of Get. As a part of it, its closure would make each hit allocate.
-func (c *Cache[V]) getOne(ctx context.Context, key string, load Loader[V]) (value V, _ error) {
-	values, err := c.GetMany(ctx, []string{key}, func(ctx context.Context, _ []string) (_ []V, err error) {
-		value, err = load(ctx, key)
+func (c *Cache[V]) getOne(ctx context.Context, key string, load Loader[V]) (V, error) {
+	found := map[string]V{}
+	err := c.read(ctx, []string{key}, found, func(ctx context.Context, _ []string) ([]V, error) {
+		value, err := load(ctx, key)
 		return []V{value}, err
 	})
-	if err != nil {
-		return value, err
-	}
-	return values[0], nil
+	return found[key], err
 }
 
 // GetMany returns the values of keys in their order. It does what Get does for each key, with one
@@ -65,6 +64,18 @@ func (c *Cache[V]) GetMany(ctx context.Context, keys []string, load ManyLoader[V
 		}
 	}
 
+	if err := c.read(ctx, missing, found, load); err != nil {
+		return nil, err
+	}
+	values := make([]V, len(keys))
+	for i, key := range keys {
+		values[i] = found[key]
+	}
+	return values, nil
+}
+
+// read puts the values of distinct keys into found, also those that come with an error.
+func (c *Cache[V]) read(ctx context.Context, missing []string, found map[string]V, load ManyLoader[V]) error {
 	// A caller loads before it waits, or two callers could wait for each other's keys.
 	for try := firstAttempt; len(missing) > 0; try++ {
 		own, shared, err := c.divide(missing, try, found)
@@ -72,18 +83,13 @@ func (c *Cache[V]) GetMany(ctx context.Context, keys []string, load ManyLoader[V
 			err = c.load(ctx, own, load, found)
 		}
 		if err == nil {
-			missing, err = await(ctx, shared, try, found)
+			missing, err = await(ctx, shared, found)
 		}
 		if err != nil {
-			return nil, err
+			return err
 		}
 	}
-
-	values := make([]V, len(keys))
-	for i, key := range keys {
-		values[i] = found[key]
-	}
-	return values, nil
+	return nil
 }
 
 func (c *Cache[V]) checkPrefix(key string) error {
@@ -93,14 +99,12 @@ func (c *Cache[V]) checkPrefix(key string) error {
 	return nil
 }
 
-// attempt numbers the tries of a read. An error does not always show that it is only its caller's
-// timeout, so the first one is never passed on.
+// attempt numbers the tries of a read. It tries again if it has waited for a caller who gave up.
 type attempt int
 
 const (
-	firstAttempt  attempt = iota
-	secondAttempt         // takes the error of a shared load, unless its caller has given up
-	lastAttempt           // shares no load, so that timeouts don't add up
+	firstAttempt attempt = 0
+	lastAttempt  attempt = 2 // shares no load, so that timeouts don't add up
 )
 
 // flight is the load of a key, which concurrent misses share.
@@ -177,8 +181,10 @@ func (c *Cache[V]) load(ctx context.Context, own []*flight[V], load ManyLoader[V
 		err = fmt.Errorf("kevycache: the loader has returned %d values for %d keys", len(values), len(own))
 	}
 	for i, f := range own {
-		if err == nil {
+		if len(values) == len(own) {
 			f.value, found[f.key] = values[i], values[i]
+		}
+		if err == nil {
 			f.size = c.sizeOf(f.key, f.value)
 		}
 		f.err, f.abandoned = err, err != nil && gaveUp(ctx, err)
@@ -222,7 +228,7 @@ func (c *Cache[V]) finish(own []*flight[V]) {
 }
 
 // await waits for the loads of other callers, and returns the keys that need another attempt.
-func await[V any](ctx context.Context, shared []*flight[V], try attempt, found map[string]V) ([]string, error) {
+func await[V any](ctx context.Context, shared []*flight[V], found map[string]V) ([]string, error) {
 	var again []string
 	for _, f := range shared {
 		select {
@@ -230,12 +236,9 @@ func await[V any](ctx context.Context, shared []*flight[V], try attempt, found m
 			return nil, ctx.Err()
 		case <-f.done:
 		}
-		switch {
-		case f.loaded():
-			found[f.key] = f.value
-		case try == firstAttempt || f.abandoned:
+		if f.abandoned {
 			again = append(again, f.key)
-		default:
+		} else if found[f.key] = f.value; f.err != nil {
 			return nil, f.err
 		}
 	}

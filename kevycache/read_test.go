@@ -34,7 +34,8 @@ func TestWaitersShareASecondLoad(t *testing.T) {
 		want     string
 	}{
 		{[]error{timeout}, 2, "i/o timeout, value, value, value"},
-		{[]error{refusal, refusal}, 2, "refused, refused, refused, refused"},
+		{[]error{refusal}, 1, "refused, refused, refused, refused"},
+		{[]error{timeout, refusal}, 2, "i/o timeout, refused, refused, refused"},
 		{[]error{timeout, timeout}, 4, "i/o timeout, i/o timeout, value, value"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -66,6 +67,30 @@ func TestWaitersShareASecondLoad(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A loader may hide the cause of its error, and may return a value beside it.
+func TestWaiterGetsNoHiddenTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, hidden := unconnected(t, Options{}), errors.New("the database has failed")
+		fail := func(value string) Loader[string] {
+			return func(context.Context, string) (string, error) { time.Sleep(time.Second); return value, hidden }
+		}
+		hasty, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+
+		var reading sync.WaitGroup
+		reading.Go(func() { _, _ = c.Get(hasty, "user:1", fail("hasty")) })
+		synctest.Wait()
+		for range 2 {
+			reading.Go(func() {
+				if got, err := c.Get(t.Context(), "user:1", fail("patient")); got != "patient" || !errors.Is(err, hidden) {
+					t.Errorf("got %q, %v", got, err)
+				}
+			})
+		}
+		reading.Wait()
+	})
 }
 
 func TestHangingLoad(t *testing.T) {

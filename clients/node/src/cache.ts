@@ -80,8 +80,8 @@ export class Cache {
    * Returns the cached value, or else that of `load(key)`. All callers get the same object, so they
    * must not modify it.
    *
-   * Concurrent misses share one load. If it fails, those who have waited share a second one. Errors
-   * are not cached.
+   * Concurrent misses share one load, and its error. After a timeout or a cancellation, those who have
+   * waited share a second load instead. Errors are not cached.
    */
   async get<T>(key: string, load: (key: string) => T | PromiseLike<T>): Promise<T> {
     const name = this.#admit(key);

@@ -4,11 +4,13 @@ import type { Entry, Flight, Table } from './table';
 export type ManyLoader<T> = (keys: string[]) => readonly T[] | PromiseLike<readonly T[]>;
 
 /**
- * An error does not always show that it is only its caller's timeout, so a read never takes that of
- * the first load that it has shared. It takes that of the second, unless that caller has given up.
- * The last attempt shares no load, so that timeouts don't add up.
+ * A read tries again if it has waited for a caller who gave up. The last attempt shares no load, so
+ * that timeouts don't add up.
  */
 const ATTEMPTS = ['first', 'second', 'last'] as const;
+
+const GIVING_UP = /abort|cancel|timed? ?out|deadline/i;
+const DEEPEST_CAUSE = 8; // causes may form a circle
 
 export async function read<T>(table: Table, keys: string[], load: ManyLoader<T>): Promise<T[]> {
   const found = new Map<string, Entry>();
@@ -26,7 +28,7 @@ export async function read<T>(table: Table, keys: string[], load: ManyLoader<T>)
     for (const flight of shared) {
       const outcome = await flight.outcome;
       if ('value' in outcome) found.set(flight.key, outcome);
-      else if (attempt === 'second' && !gaveUp(outcome.error)) throw outcome.error;
+      else if (!gaveUp(outcome.error)) throw outcome.error;
     }
   }
   return keys.map((key) => found.get(key)!.value as T);
@@ -50,8 +52,12 @@ async function loadOwn<T>(table: Table, own: Flight[], load: ManyLoader<T>): Pro
 
 /**
  * Returns whether a load has ended because of its caller's timeout or cancellation. Only the text
- * tells for ioredis's "Command timed out", and the reason of an AbortSignal need not be an Error.
+ * tells for ioredis's "Command timed out", and the reason of an AbortSignal may be any string. Other
+ * objects than Errors are thrown too, such as a Response for 404.
  */
-function gaveUp(error: unknown): boolean {
-  return !(error instanceof Error) || /abort|cancel|timed? ?out|deadline/i.test(`${error.name} ${error.message}`);
+function gaveUp(error: unknown, depth = 0): boolean {
+  if (typeof error !== 'object' || error === null) return depth === 0;
+  const { name, message, code, cause, errors } = error as Record<string, unknown>;
+  if ([name, message, code].some((text) => typeof text === 'string' && GIVING_UP.test(text))) return true;
+  return depth < DEEPEST_CAUSE && [cause, errors].flat().some((inner) => gaveUp(inner, depth + 1));
 }

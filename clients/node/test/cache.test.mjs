@@ -102,14 +102,19 @@ test('a cache starts offline, and outlives an onError that throws', async (t) =>
   await checkInvalidation(db, cache);
 });
 
-test('those who wait for a failed load share a second one', async (t) => {
+test('those who wait for a load share its error, or after a timeout a second load', async (t) => {
   const cache = await open(t, (await serve(t)).url);
+  const timeout = new Error('Command timed out');
   for (const [failures, loads, outcomes] of [
-    [['Command timed out'], 2, ['Command timed out', 'value', 'value', 'value']],
-    [['first', 'second'], 2, ['first', 'second', 'second', 'second']],
-    [['first', 'Command timed out'], 4, ['first', 'Command timed out', 'value', 'value']],
+    [[new Error('no')], 1, ['no', 'no', 'no', 'no']],
+    [[{ message: '404' }], 1, ['404', '404', '404', '404']],
+    [[timeout], 2, ['Command timed out', 'value', 'value', 'value']],
+    [[new Error('wrapped', { cause: timeout })], 2, ['wrapped', 'value', 'value', 'value']],
+    [[new AggregateError([timeout], 'all')], 2, ['all', 'value', 'value', 'value']],
+    [[timeout, new Error('no')], 2, ['Command timed out', 'no', 'no', 'no']],
+    [[timeout, timeout], 4, ['Command timed out', 'Command timed out', 'value', 'value']],
   ]) {
-    const load = t.mock.fn(async () => (failures.length > 0 ? Promise.reject(new Error(failures.shift())) : 'value'));
+    const load = t.mock.fn(async () => (failures.length > 0 ? Promise.reject(failures.shift()) : 'value'));
     const reads = outcomes.map(() => cache.get('user:a', load).catch((error) => error.message));
     assert.deepEqual(await Promise.all(reads), outcomes);
     assert.equal(load.mock.callCount(), loads);

@@ -135,11 +135,20 @@ def test_hanging_load_blocks_no_later_read(server: Server) -> None:
         assert cache.stats().entries == 1
 
 
+def raised_after(context: Exception) -> Exception:
+    error = KeyError()
+    error.__context__ = context
+    return error
+
+
 @pytest.mark.parametrize(
     ("failures", "loads", "outcomes"),
     [
         ([redis.TimeoutError()], 2, ["TimeoutError", "value", "value", "value"]),
-        ([KeyError(), KeyError()], 2, ["KeyError"] * 4),
+        ([KeyError()], 1, ["KeyError"] * 4),
+        ([TimeoutError(), KeyError()], 2, ["TimeoutError", "KeyError", "KeyError", "KeyError"]),
+        ([raised_after(TimeoutError())], 2, ["KeyError", "value", "value", "value"]),
+        ([ExceptionGroup("tasks", [TimeoutError()])], 2, ["ExceptionGroup", "value", "value", "value"]),
         ([TimeoutError(), redis.TimeoutError()], 4, ["TimeoutError", "TimeoutError", "value", "value"]),
     ],
 )

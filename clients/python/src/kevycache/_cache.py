@@ -146,8 +146,8 @@ class Cache(_Base):
     def get(self, key: K, load: Callable[[K], V]) -> V:
         """Returns the cached value, or else load(key). All callers get the same object, so they must not modify it.
 
-        Concurrent misses share one load. If it fails, those who have waited share a second one. Exceptions are not
-        cached.
+        Concurrent misses share one load, and its exception. After a timeout or a cancellation, those who have waited
+        share a second load instead. Exceptions are not cached.
         """
         value: V = self._table.hit(self._admit(key))
         if value is not NOTHING:

@@ -10,10 +10,9 @@ from ._table import Flight, Table
 
 K = TypeVar("K", str, bytes)
 
-# An exception does not always show that it is only its caller's timeout, so a read never takes that of the first
-# load that it has shared. It takes that of the second, unless that caller has given up. The last attempt shares no
-# load, so that timeouts don't add up.
-FIRST, SECOND, LAST = range(3)
+# A read tries again if it has waited for a caller who gave up. The last attempt shares no load, so that timeouts
+# don't add up.
+FIRST, LAST = 0, 2
 
 # Each library has its own classes, such as redis.TimeoutError and Celery's SoftTimeLimitExceeded.
 _GIVING_UP = re.compile("Timeout|TimedOut|TimeLimit|Deadline|Cancel")
@@ -26,9 +25,19 @@ class Failure:
     error: BaseException
 
     def gave_up(self) -> bool:
-        """Returns whether the load has ended because of its caller's timeout, cancellation or interrupt."""
-        named = any(_GIVING_UP.search(kind.__name__) for kind in type(self.error).__mro__)
-        return named or not isinstance(self.error, Exception)
+        """Returns whether the load has ended because of its caller's timeout, cancellation or interrupt.
+
+        The loader may have caught that, and raised an exception of its own.
+        """
+        errors = [self.error]
+        for error in errors:
+            if not isinstance(error, Exception) or any(_GIVING_UP.search(c.__name__) for c in type(error).__mro__):
+                return True
+            grouped = error.exceptions if isinstance(error, ExceptionGroup) else ()
+            for cause in error.__cause__, error.__context__, *grouped:
+                if cause is not None and not any(cause is known for known in errors):
+                    errors.append(cause)
+        return False
 
 
 class Read(Generic[K]):
@@ -72,7 +81,7 @@ class Read(Generic[K]):
         """Takes the result of another caller's load."""
         if not isinstance(result, Failure):
             self._found[flight.key] = result
-        elif self._attempt == SECOND and not result.gave_up():
+        elif not result.gave_up():
             raise result.error
 
     def values(self) -> list[Any]:
