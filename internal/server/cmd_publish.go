@@ -2,6 +2,7 @@ package server
 
 import (
 	"bytes"
+	"cmp"
 	"sync/atomic"
 
 	"github.com/kevydb/kevy/internal/base/lockorder"
@@ -21,14 +22,16 @@ type outgoing struct {
 // parcel has the messages of one command, transaction or script that have to wait.
 type parcel struct {
 	from     *session
-	messages []messages.Message
-	last     bool // of its turn
+	messages []messages.Message // guarded by outgoing.mu
+	last     bool               // of its turn
 	settled  bool
+	ticket   *engine.Ticket // of a transaction or script that ran off the loop, for abandonOutbox
 }
 
 // outbox is a session's part of outgoing.
 type outbox struct {
 	staged  []messages.Message // of the running command, which owns this field
+	made    []*parcel          // likewise; the loop moves them to ready
 	ready   []*parcel          // of this turn
 	waiting atomic.Int32       // parcels that are not delivered
 }
@@ -50,7 +53,7 @@ func publishCommand(kind messages.Kind, audience pubsub.Kind) handlerFunc {
 			s.outbox.staged = append(s.outbox.staged, m)
 		}
 		if !s.multi.running {
-			s.holdMessages()
+			s.holdMessages(nil)
 		}
 	}
 }
@@ -79,35 +82,69 @@ func (s *session) releaseMessages(t *engine.Ticket) {
 	switch o := &s.outbox; {
 	case o.staged == nil: // nothing was published
 	case s.srv.group.on || s.mustHoldMessage(t):
-		s.holdMessages()
+		s.holdMessages(t)
 	default:
 		s.srv.publishTogether(o.staged...)
 		o.staged = nil
 	}
 }
 
-// holdMessages makes a parcel of the staged messages.
-func (s *session) holdMessages() {
+// holdMessages makes a parcel of the staged messages. It takes its place at once, because a
+// transaction that runs off the loop gets back there after later ones have run.
+func (s *session) holdMessages(t *engine.Ticket) {
 	o, out := &s.outbox, &s.srv.outgoing
 	if o.staged == nil {
 		return
 	}
 	p := &parcel{from: s, messages: o.staged}
-	o.staged = nil
-	s.onLoop(func() {
-		o.ready = append(o.ready, p)
-		o.waiting.Add(1)
-		out.mu.Lock()
-		defer out.mu.Unlock()
-		out.held = append(out.held, p)
-	})
+	if t != nil && s.offLoop {
+		p.ticket = new(engine.Ticket)
+		p.ticket.Merge(t)
+	}
+	o.staged, o.made = nil, append(o.made, p)
+	o.waiting.Add(1)
+
+	out.mu.Lock()
+	out.held = append(out.held, p)
+	out.mu.Unlock()
+	s.onLoop(func() { o.ready, o.made = append(o.ready, o.made...), nil })
 }
 
-// beforeSubscriptionChange delivers what the session's transaction has published so far. In MULTI;
-// PUBLISH c m; UNSUBSCRIBE c; EXEC, the reply has counted the client as a receiver.
+// abandonOutbox sends the messages of a transaction or script whose connection has closed while it
+// ran. A replica group drops them, because no turn proves that this node is still the primary.
+func (s *session) abandonOutbox() {
+	srv := s.srv
+	for _, p := range s.outbox.made {
+		if srv.group.on {
+			srv.outgoing.mu.Lock()
+			p.messages = nil
+			srv.outgoing.mu.Unlock()
+		}
+		srv.eng.OnSafe(cmp.Or(p.ticket, new(engine.Ticket)), func(err error) { srv.settleParcels([]*parcel{p}, err) })
+	}
+	s.outbox.made = nil
+}
+
+// beforeSubscriptionChange delivers what the session has published so far. In PUBLISH c m;
+// UNSUBSCRIBE c, the reply has counted the client as a receiver.
 func (s *session) beforeSubscriptionChange() {
-	if !s.srv.group.on {
-		s.releaseMessages(nil)
+	srv := s.srv
+	if srv.group.on {
+		return
+	}
+	if !s.offLoop {
+		srv.outgoing.mu.Lock()
+		for _, p := range s.outbox.ready {
+			for _, m := range p.messages {
+				srv.publishMessage(m)
+			}
+			p.messages = nil
+		}
+		srv.outgoing.mu.Unlock()
+	}
+	if s.outbox.staged != nil {
+		srv.publishTogether(s.outbox.staged...)
+		s.outbox.staged = nil
 	}
 }
 

@@ -207,6 +207,7 @@ func (s *session) release() {
 		s.link.Close()
 		s.link = nil
 	}
+	s.abandonOutbox()
 	s.feedRead.close()
 	s.subs.Clear()
 	s.setMonitor(false)
