@@ -113,6 +113,7 @@ func (l *leavers) besideLargeWrites() {
 		return nil
 	})
 	writer, large := l.client(), strings.Repeat("x", 10<<20)
+	writer.do("PING") // the server counts it from now on
 	others := l.count("clients", "connected_clients")
 	for round := range 4 {
 		writer.Queue(wire.Bytes("SET", "large", large))
@@ -174,5 +175,26 @@ func (l *leavers) inAStall(fills bool) {
 	l.disk.SetFull(false)
 	if missing, dropped := l.settle(others), l.count("stats", "dropped_clients"); missing > dropped {
 		l.t.Errorf("%d commands have not run, and INFO counts %d", missing, dropped)
+	}
+}
+
+// On a healthy disk, a command that waits for a long transaction runs although its client has left.
+func TestLeavingBehindALongTransaction(t *testing.T) {
+	tier.Long(t)
+	s := start(t, testOptions{set: map[string]string{"loops": "2", "enable-debug-command": "yes"}})
+	l := &leavers{testServer: s, admin: s.client(), rng: rand.New(rand.NewPCG(*hangUpSeed, 0))}
+	long := s.client()
+	for _, line := range []string{"MULTI", "PUBLISH c m", "KEYS *", "DEBUG SLEEP 3"} {
+		long.do(line)
+	}
+	others := l.count("clients", "connected_clients")
+	long.send("EXEC")
+	for range 20 {
+		time.Sleep(10 * time.Millisecond)
+		l.arrive(0)
+	}
+	long.read()
+	if missing := l.settle(others); missing > 0 {
+		t.Errorf("%d of %d commands have not run", missing, len(l.replies))
 	}
 }

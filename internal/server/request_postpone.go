@@ -137,8 +137,8 @@ const (
 	hangUpCheck    = 250 * time.Millisecond
 )
 
-// watchHangUp closes the connections of waiting sessions whose clients hang up, once their wait or
-// the disk's stall has lasted for hangUpPatience. Any goroutine may call end when the wait is over.
+// watchHangUp closes the connections of waiting sessions whose clients hang up, once the disk has
+// stalled for hangUpPatience. Any goroutine may call end when the wait is over.
 func (srv *Server) watchHangUp(waiting ...*session) (end func()) {
 	var over atomic.Bool
 	var check func(s *session)
@@ -146,7 +146,7 @@ func (srv *Server) watchHangUp(waiting ...*session) (end func()) {
 		s.conn.Post(func() {
 			switch hungUp, leftInput := s.conn.HungUp(); {
 			case over.Load(): // its commands run now
-			case !hungUp:
+			case !hungUp || srv.eng.Dir().Stalled() < hangUpPatience: // such as behind a long transaction
 				time.AfterFunc(hangUpCheck, func() { check(s) })
 			case !s.conn.IsClosed():
 				srv.droppedClients.Add(uint64(bit(leftInput && s.unrun == nil))) // Drop counts the others
