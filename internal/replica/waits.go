@@ -4,6 +4,7 @@ import (
 	"container/list"
 	"context"
 	"math"
+	"strings"
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/retry"
@@ -157,8 +158,10 @@ func (p *Primary) Dismiss() {
 }
 
 // follows reports whether the link is that of a replica outside the replica group, which has its
-// full copy. REQUIRES: Primary.mu.
-func (l *Link) follows() bool { return !l.knows.Rounds && (l.acks != nil || l.online) }
+// full copy. redis-cli --replica names no port, and never acknowledges. REQUIRES: Primary.mu.
+func (l *Link) follows() bool {
+	return !l.knows.Rounds && (l.acks != nil || (l.online && !strings.HasSuffix(l.addr, ":0")))
+}
 
 // HasFollowers reports whether AwaitFollowers has anybody to wait for.
 func (p *Primary) HasFollowers() bool {

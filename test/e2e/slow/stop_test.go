@@ -122,6 +122,17 @@ func TestStopWaitsForReplicas(t *testing.T) {
 	}
 }
 
+// redis-cli --replica never acknowledges, and can't take over.
+func TestStopIgnoresAListener(t *testing.T) {
+	tier.Long(t)
+	primary := proc.ForTest(t, "--shutdown-timeout", "3600")
+	freeze(t, primary.Addr, "SYNC\r\n")
+	c := dial(t, primary.Addr)
+	wait.For(t, "the copy", func() bool { return strings.Contains(c.Lines("INFO replication"), "state=online") })
+	c.Lines("SET n 7")
+	must(t, primary.Stop())
+}
+
 func TestStopBesideAFrozenReplica(t *testing.T) {
 	tier.Long(t)
 	const warning = "a replica lacks the newest writes"
