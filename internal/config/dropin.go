@@ -18,16 +18,20 @@ var aboutAccess = regexp.MustCompile(`tls|ssl|auth|pass|pwd|secret|cert|cipher|c
 // ownFamily matches the names that only kevy has. No newer Redis explains an unknown one.
 var ownFamily = regexp.MustCompile(`^(archive|console|feed|history|metrics|snapshot)(-|$)`)
 
-// commandWords begin a line that was pasted from a client, a shell or a container's definition.
-var commandWords = []string{"config", "redis-cli", "valkey-cli", "redis-server", "valkey-server", "sudo", "export"}
-
 // isSwallowed reports whether a word of a value was evidently meant for the server itself. With
-// "--server-threads 2 redis.conf", ignoring the value would ignore the file and its password. So
-// it would with a pasted line such as "redis-cli config set requirepass sesame".
+// "--server-threads 2 redis.conf", ignoring the value would ignore the file and its password.
 func isSwallowed(word string) bool {
 	name, _, _ := strings.Cut(strings.ToLower(strings.TrimLeft(word, "-")), "=")
-	return strings.HasSuffix(word, ".conf") ||
-		((word[0] == '-' || aboutAccess.MatchString(name)) && slices.Contains(parameterNames(), name))
+	return strings.HasSuffix(word, ".conf") || (word[0] == '-' && slices.Contains(parameterNames(), name))
+}
+
+// setsAccess reports whether the words of a value have a parameter about access and a value for it,
+// as the pasted line "CONFIG SET requirepass sesame" has.
+func setsAccess(words []string) bool {
+	return len(words) > 1 && slices.ContainsFunc(words[:len(words)-1], func(word string) bool {
+		name := strings.ToLower(word)
+		return aboutAccess.MatchString(name) && slices.Contains(parameterNames(), name)
+	})
 }
 
 // typoDistance is how many wrong characters make a name a typing error. Two swapped ones count two.
@@ -37,12 +41,12 @@ const typoDistance = 2
 // nil if the name or the value has to stop the start.
 func newerParameter(name, value string) *parameter {
 	name = strings.ReplaceAll(name, "_", "-")
+	words := strings.Fields(value)
 	near := func(known string) bool {
 		return strings.HasPrefix(known, name) || distance(name, known, typoDistance+1) <= typoDistance
 	}
 	if !plainName.MatchString(name) || aboutAccess.MatchString(name) || ownFamily.MatchString(name) ||
-		slices.Contains(commandWords, name) || slices.ContainsFunc(parameterNames(), near) ||
-		slices.ContainsFunc(strings.Fields(value), isSwallowed) {
+		slices.ContainsFunc(parameterNames(), near) || slices.ContainsFunc(words, isSwallowed) || setsAccess(words) {
 		return nil
 	}
 	return &parameter{name: name, unknown: true}

@@ -110,7 +110,7 @@ func explainParameter(word string, more int) string {
 		return words.Invisible(word)
 	case word == "include":
 		return "include takes one file or pattern (one with spaces needs quotes)"
-	case slices.Contains(commandWords, word):
+	case word == "config" || word == "redis-cli" || word == "valkey-cli":
 		return "the line is a command: write only the parameter and its value"
 	case !plainName.MatchString(word) || more == 0 && hint == "":
 		// It may be a password whose line was broken.

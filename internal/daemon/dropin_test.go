@@ -38,10 +38,10 @@ func TestUnknownParameters(t *testing.T) {
 		"server-threads 2 redis.conf":     false,
 		"server-threads 2 -requirepass x": false,
 
-		"CONFIG SET requirepass sesame": false,
-		"config set maxmemory 1gb":      false,
-		"set requirepass sesame":        false,
-		"redis-cli ping":                false,
+		"CONFIG SET requirepass sesame":           false,
+		"redis-cli config set protected-mode yes": false,
+		"redis-cli config set maxmemory 1gb":      true,
+		"next-years-owner user":                   true,
 	} {
 		file := filepath.Join(t.TempDir(), "redis.conf")
 		if err := os.WriteFile(file, []byte(line+"\nport 7000\n"), 0o600); err != nil {
