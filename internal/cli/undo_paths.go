@@ -62,12 +62,19 @@ func (u *undoTool) pathAdvice(r *undoReply) string {
 	return u.nextStep("repair only one path, and keep the other work of these changes", u.onlyField(suspectPath(r.Paths)))
 }
 
+// guessedPath follows a command with a path, because kevy can't know which of several is wrong.
+const guessedPath = "That path is a guess: name the one that went wrong.\n"
+
 // unrepairedAdvice says how to deal with what an undo has not repaired. A dry run for a path lists
 // that at any later time, because it does not ask what earlier undos have taken back.
 func (u *undoTool) unrepairedAdvice(r *undoReply) string {
 	if r.Outlived > 0 && len(u.paths) > 0 {
 		const goal = "repair one path in the keys that have outlived their former TTL"
-		return u.nextStep(goal, u.onlyField(suspectPath(u.paths)))
+		isOutlived := func(p undo.Part) bool { return p.Cause == rules.CauseOutlived && p.FullPath() != "" }
+		if i := slices.IndexFunc(r.FirstOverwritten, isOutlived); i >= 0 {
+			return u.nextStep(goal, u.onlyField(r.FirstOverwritten[i].FullPath())) + guessedPath
+		}
+		return u.nextStep(goal, u.onlyField(suspectPath(u.paths))) + guessedPath
 	}
 
 	list := u.sameSpan()

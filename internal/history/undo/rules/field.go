@@ -3,6 +3,7 @@ package rules
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/kevydb/kevy/internal/base/jsonfield"
 	"github.com/kevydb/kevy/log/effect"
@@ -173,12 +174,14 @@ func (t *trial) adoptsHash(c *Change) bool {
 }
 
 // adoptHash makes the merged key the logged hash as it is after the running change c. All claims
-// count as overwritten by c.
+// count as overwritten by c, except for counters that others have counted too.
 func (t *trial) adoptHash(c *Change) (err error) {
 	if !t.newHash {
 		t.outlivedAt = t.running
 	}
 	t.newHash, t.repeatsSave = false, true
+
+	counters := t.sharedCounters(c)
 
 	// The effects on a hash don't depend on its values, so they lead any version to the logged one.
 	first := t.running
@@ -194,11 +197,29 @@ func (t *trial) adoptHash(c *Change) (err error) {
 
 	t.touchKey(c)
 	for p := range t.claimedParts {
+		if merged, ok := counters[p.Part]; ok {
+			err = cmp.Or(err, t.setPart(p.Part, []byte(merged), state.NoDeadline))
+			continue
+		}
 		t.touch(p.Part, c)
 		p.replacedAt, p.carriedAt = t.running, 0
 	}
 	t.othersSetTTLAt = t.running
 	return err
+}
+
+// sharedCounters returns the merged values of the fields that matching changes have only
+// incremented, that others have incremented too, and that c does not write.
+func (t *trial) sharedCounters(c *Change) map[Part]string {
+	counters := map[Part]string{}
+	for p := range t.claimedValueParts {
+		counted := !slices.ContainsFunc(p.claims, func(index int) bool { return !t.changes[index].increments() })
+		if merged := t.mergedKey().read(p.Part); counted && merged.Exists && merged.TTL == state.NoDeadline {
+			counters[p.Part] = strings.Clone(merged.Text)
+		}
+	}
+	eachPartOf(&c.Effect, func(id Part, _ []byte) { delete(counters, id) })
+	return counters
 }
 
 // noteCarried notes whether the running save has written a bad value again.

@@ -37,6 +37,8 @@ func TestByField(t *testing.T) {
 			HGETALL o = item tea status paid`,
 		"a new hash, saved in part": `bad HSET o item tea status new; bad PEXPIREAT o 5000; HINCRBY o seen 1;
 			HSET o status paid; bad HSET o item x; fields; HMGET o item status seen = tea paid 1; PEXPIRETIME o = 5000`,
+		"a counter in a new hash": `bad HSET h at x; bad HINCRBY h n 100; bad HINCRBY h own 2; HINCRBY h n 1; HSET h at y;
+			HINCRBY h n 1; fields; HMGET h at n own = y 2 2`,
 		"a new hash that nobody has saved": `bad HSET o item tea; fields; EXISTS o = 0`,
 		"a new counter":                    `bad HINCRBY h n 100; HSET h at 1; fields; HGETALL h = at 1`,
 		"a new object, saved as it was":    `bad SET k {"a":1}; SET k {"a":1}; fields = overwritten k no-former-value`,
