@@ -79,8 +79,11 @@ func TestRollbackRestoresLibraries(t *testing.T) {
 	want := s.do("FUNCTION", "LIST", "WITHCODE")
 
 	changes := [][]string{
-		{"LOAD", "REPLACE", libraryCode("c", "h", "new")}, {"LOAD", "REPLACE", libraryCode("a", "f", "new")},
-		{"DELETE", "b"}, {"FLUSH"}, {"LOAD", "REPLACE", libraryCode("b", "f", "new")},
+		{"LOAD", "REPLACE", libraryCode("c", "h", "new")},
+		{"LOAD", "REPLACE", libraryCode("a", "f", "new")},
+		{"DELETE", "b"},
+		{"FLUSH"},
+		{"LOAD", "REPLACE", libraryCode("b", "f", "new")},
 	}
 	for n := range changes {
 		var ticket engine.Ticket

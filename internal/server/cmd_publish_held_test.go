@@ -39,7 +39,7 @@ func TestHeldMessagesKeepTheOrderOfWrites(t *testing.T) {
 	}
 	running.Wait()
 
-	for _, id := range strings.Fields(strings.Trim(s.client().do("LRANGE l 0 -1"), "*[]")) {
+	for id := range strings.FieldsSeq(strings.Trim(s.client().do("LRANGE l 0 -1"), "*[]")) {
 		if got := listener.read(); got != "*[message c "+id+"]" {
 			t.Fatalf("got %s, want the message %s", got, id)
 		}
