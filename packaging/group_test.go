@@ -95,7 +95,12 @@ func newMachine(t *testing.T, servers []container) *machine {
 	}
 	m := &machine{t: t, kevy: kevy, data: t.TempDir()}
 	cert, key := proc.Certificate(t)
+	archiveKey := t.TempDir() + "/key"
+	if code, _, complaint := proc.Run(t, "archive", "keygen", archiveKey); code != 0 {
+		t.Fatal(complaint)
+	}
 	pairs := []string{
+		"/archive-key/key", archiveKey,
 		"/tls/server.crt", cert, "/tls/ca.crt", cert, "/tls/server.key", key, "/data/", m.data + "/",
 		"KEVY_METRICS_PORT=9121", "KEVY_METRICS_PORT=0",
 		"KEVY_RELAY_METRICS_ADDR=:9122", fmt.Sprint("KEVY_RELAY_METRICS_ADDR=", group.ReservePort(t)),
