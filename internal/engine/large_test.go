@@ -48,6 +48,14 @@ func (s *largeStore) Committed(c *engine.Changes) {
 	}
 }
 
+// awaitListener returns when the listener has heard of all writes. On a busy machine the disk can
+// count as slow, and then another goroutine calls the listener, in the order of the waits.
+func (s *largeStore) awaitListener() {
+	done := make(chan struct{})
+	s.E.OnSafe(new(engine.Ticket), func(error) { close(done) })
+	<-done
+}
+
 // openLarge opens a store with three shards. All such stores have the same hash seed.
 func openLarge(t *testing.T, fs vfs.FS) *largeStore {
 	t.Helper()
@@ -186,6 +194,8 @@ func TestLargeEqualsSmall(t *testing.T) {
 		if !strings.HasSuffix(line, " due") { // in a transaction the expiry belongs to the group
 			sameLines(t, line+": frames", large.framesSince(from), small.framesSince(fromSmall))
 		}
+		large.awaitListener()
+		small.awaitListener()
 		sameLines(t, line+": events", large.heard, small.heard)
 		if fmt.Sprint(large.changed) != fmt.Sprint(small.changed) {
 			t.Errorf("%s: changed keys %v, want %v", line, large.changed, small.changed)
@@ -486,6 +496,7 @@ func TestLargeGroupOfManyKeys(t *testing.T) {
 		}
 
 		must(t, errors.Join(g.Commit(), s.E.Await(&ticket)))
+		s.awaitListener()
 		sets := slices.DeleteFunc(slices.Clone(s.heard), func(ev string) bool { return !strings.Contains(ev, " expire h") })
 		got := strings.NewReplacer("*4\r\n", "", "+", "", "\r\n", " ").Replace(
 			s.Do("MULTI ; TYPE h1 ; TYPE s1 ; TYPE gone ; TYPE h2"))
