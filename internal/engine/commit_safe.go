@@ -51,8 +51,8 @@ func (e *Engine) SetPolicy(p log.Policy) {
 }
 
 // RepliesWait reports whether a write may stay unsafe beyond the end of its turn: under always, in
-// a replica group, and while the disk is slow. Whatever tells of a write must then wait as its
-// reply does.
+// a replica group, and while the disk is slow. Messages and notifications that follow a write must
+// then wait as its reply does.
 func (e *Engine) RepliesWait() bool { return e.safe.waits() || e.rounds.on || e.DiskIsSlow() }
 
 // ShowSafe shows readers of the log the transactions that have become safe. Usually the reply that

@@ -17,7 +17,7 @@ type sighting struct {
 	text   string         // of the part
 
 	// holds says that the hash or object exists in which the value belongs. Otherwise there may be a
-	// blocker: a text that is no object, blockedAt steps into the part.
+	// blocker: a parent that is not an object. blockedAt is its depth in the part.
 	holds     bool
 	blocker   string
 	blockedAt int
