@@ -65,8 +65,8 @@ func (u *undoTool) pathAdvice(r *undoReply) string {
 // guessedPath follows a command with a path, because kevy can't know which of several is wrong.
 const guessedPath = "That path is a guess: name the one that went wrong.\n"
 
-// unrepairedAdvice says how to deal with what an undo has not repaired. A dry run for a path ignores
-// earlier undos, so it can list the unrepaired keys later too.
+// unrepairedAdvice says how to deal with what an undo has not repaired. A dry run for a path
+// ignores earlier undos, so it can list the unrepaired keys later too.
 func (u *undoTool) unrepairedAdvice(r *undoReply) string {
 	if r.Outlived > 0 && len(u.paths) > 0 {
 		const goal = "repair one path in the keys that have outlived their former TTL"
