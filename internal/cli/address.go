@@ -96,11 +96,24 @@ func (t *tool) endpoints(flag string, list []string, parse addressParser) (all [
 		if err != nil {
 			return nil, fmt.Errorf("--%s: %w", flag, err)
 		}
+		if t.isProbe {
+			e.IfAsked = ""
+		}
+		e = unexposed(e, t.otherUsesTLS)
 		e.Spare = !slices.Contains([]string{"kevy bench", "kevy import"}, t.name) // these two are ordinary clients
 		all = append(all, e)
 	}
 	t.servers = append(t.servers, all...)
 	return all, nil
+}
+
+// unexposed takes the password of redis-cli from a server that would get it over a network without
+// TLS, if the tool's other server has TLS. The password may be that of the other server.
+func unexposed(e client.Endpoint, otherUsesTLS bool) client.Endpoint {
+	if otherUsesTLS && e.Dial == nil && !isLocal(e.Addr) {
+		e.IfAsked = ""
+	}
+	return e
 }
 
 // checkAddress returns an error unless text is the address of one server.
@@ -127,14 +140,14 @@ func (t *tool) twoServers(first, second string) (a, b client.Endpoint, err error
 	}
 	o := t.login()
 	if _, a, err = t.choose(first, t.value(first), func(text string) (client.Endpoint, error) {
-		e, _, err := o.Endpoints(text, other)
-		return e, err
+		e, peer, err := o.Endpoints(text, other)
+		return unexposed(e, peer.Dial != nil), err
 	}); err != nil {
 		return a, b, err
 	}
 	_, b, err = t.choose(second, t.value(second), func(text string) (client.Endpoint, error) {
-		_, e, err := o.Endpoints(one, text)
-		return e, err
+		peer, e, err := o.Endpoints(one, text)
+		return unexposed(e, peer.Dial != nil), err
 	})
 	return a, b, err
 }

@@ -1,11 +1,7 @@
 package cli
 
 import (
-	"cmp"
-	"context"
 	"errors"
-	"os"
-	"strings"
 
 	"github.com/kevydb/kevy/internal/client"
 )
@@ -29,40 +25,8 @@ func (t *tool) portToAddr() error {
 	return t.flags.Set("addr", "127.0.0.1:"+t.value("port"))
 }
 
-// shortServerFlags is addrFlags for the tools that people type between calls of redis-cli. These
-// also read its variable for the password.
-func (t *tool) shortServerFlags(usage string) {
-	t.addrFlags(usage)
-	t.flags.Lookup("password").Usage += ", or " + redisPasswordVariable
-}
+// shortServerFlags declares the server of kevy undo.
+func (t *tool) shortServerFlags(usage string) { t.addrFlags(usage) }
 
 // shortEndpoint returns the server of a tool with shortServerFlags.
-func (t *tool) shortEndpoint() (client.Endpoint, error) {
-	e, err := t.endpoint("addr")
-	if err != nil {
-		return e, err
-	}
-	return t.withRedisPassword(e), nil
-}
-
-// withRedisPassword adds the password in redis-cli's variable. That may be meant for a Redis. So
-// kevy gets it only if it asks, and never with less protection than the Redis of --write-to has.
-func (t *tool) withRedisPassword(e client.Endpoint) client.Endpoint {
-	password := cmp.Or(os.Getenv(redisPasswordVariable), os.Getenv("VALKEYCLI_AUTH"))
-	exposed := t.otherUsesTLS && e.Dial == nil && !isLocal(e.Addr)
-	if password != "" && e.Password == "" && !exposed && wantsPassword(e) {
-		e.Password = password
-	}
-	return e
-}
-
-// wantsPassword reports whether a server refuses a login without a password.
-func wantsPassword(server client.Endpoint) bool {
-	c, err := server.Connect(context.Background())
-	if err == nil {
-		defer c.Close()
-		_, err = c.Do(replyLimit, "PING")
-	}
-	refusal, _ := errors.AsType[client.Error](err)
-	return strings.HasPrefix(string(refusal), "NOAUTH") || strings.HasPrefix(string(refusal), "WRONGPASS")
-}
+func (t *tool) shortEndpoint() (client.Endpoint, error) { return t.endpoint("addr") }

@@ -218,6 +218,7 @@ func (t *tool) runBench(b benchmark, o *benchOptions) int {
 		o.bill.Progress, o.crowd.Progress = p, p
 	}
 	if o.server.Addr != "" {
+		o.server = o.server.Settled(ctx)
 		t.noteOneGroup(ctx, o.server, "Other keys get MOVED. redis-benchmark --cluster measures all.")
 	}
 

@@ -67,7 +67,11 @@ func statusCommand() *command {
 			readyOnly := t.flags.Bool("ready", false, "for readiness probes: succeed if reads and deletions work and this "+
 				"node is in sync, whatever is wrong with other nodes; needs no password")
 			c := newClusterTool(t)
-			return c.check, func() int { return c.status(*groupOnly, *readyOnly) }
+			check := func() error {
+				t.isProbe = *readyOnly
+				return c.check()
+			}
+			return check, func() int { return c.status(*groupOnly, *readyOnly) }
 		},
 	}
 }

@@ -27,6 +27,10 @@ const cliRules = `
 Flags for TLS with an address that does not use TLS are refused. With a CA's file, the server's certificate
 may have any host name. With the system's CAs it must have the host name in the address.
 
+The password in REDISCLI_AUTH or VALKEYCLI_AUTH may be meant for another server, so a server gets it only if it
+requires a login. If only one of a tool's two servers has TLS, the other one gets it only on this machine. The
+probes kevy ping and kevy cluster status --ready ignore these variables.
+
 ## Repeated flags
 
 | flags | given twice with different values |

@@ -80,7 +80,7 @@ func (t *tool) tail(o *feedOptions) int {
 func tailFlags(t *tool) *feedOptions {
 	o, fs := &feedOptions{started: time.Now()}, t.flags
 	t.emptyIsDefault = true
-	t.shortServerFlags("`server` to follow; of several, separated by commas, the primary")
+	t.addrFlags("`server` to follow; of several, separated by commas, the primary")
 	t.userAlias()
 	fs.StringArrayVar(&o.prefixes, "prefix", nil, "only changes of keys with this prefix; can be given several times")
 	fs.StringVar(&o.from, "from", "", "cursor to begin at, GENERATION:OFFSET[:SUM]; needs --shard if there are several")
@@ -100,9 +100,7 @@ func (o *feedOptions) check(t *tool) error {
 	if err != nil {
 		return err
 	}
-	for _, server := range servers {
-		o.servers.List = append(o.servers.List, t.withRedisPassword(server))
-	}
+	o.servers.List = servers
 
 	if o.withOld && (o.shard != "all" || o.from != "") {
 		return errors.New("--with-old needs the feed of all shards: leave out --shard and --from")

@@ -64,7 +64,7 @@ func defineHistory(t *tool) (check func() error, run func() int) {
 	t.flags.String("prefix", "", "only keys with this `prefix`")
 	t.flags.IntVar(&h.count, "count", 10, "the `number` of rows; 0 lists all")
 	t.flags.IntVar(&h.db, "db", 0, "the `number` of the KEY's database")
-	t.shortServerFlags("`server` to ask")
+	t.addrFlags("`server` to ask")
 	return h.check, h.run
 }
 
@@ -92,7 +92,7 @@ func (h *historyTool) check() (err error) {
 	case h.flags.Changed("db") && h.flags.NArg() == 0:
 		return errors.New("--db needs a KEY: the list covers all databases")
 	}
-	h.server, err = h.shortEndpoint()
+	h.server, err = h.endpoint("addr")
 	return err
 }
 

@@ -43,6 +43,7 @@ func pingCommand() *command {
 }
 
 func definePing(t *tool) (check func() error, run func() int) {
+	t.isProbe = true
 	t.addrFlags("`server` to ask")
 	t.userAlias()
 	limit := t.flags.Duration("time", 5*time.Second, "how long to wait for the answer")

@@ -84,10 +84,11 @@ func (o *restoreOptions) mirror() *mirror.Mirror {
 
 // restoreServer runs kevy restore for a running server.
 func (t *tool) restoreServer(o *restoreOptions) int {
-	m := o.mirror()
-	m.Logger = slog.New(slog.NewTextHandler(t.stderr, nil))
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
+	o.server = o.server.Settled(ctx)
+	m := o.mirror()
+	m.Logger = slog.New(slog.NewTextHandler(t.stderr, nil))
 
 	t.sayGroup(ctx, o.server)
 

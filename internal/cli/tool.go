@@ -32,6 +32,7 @@ type tool struct {
 	overridable    []string          // see lastWins
 	emptyIsDefault bool              // flags accept an empty value
 	usedLogin      bool
+	isProbe        bool              // it works without a login, so it ignores the password of redis-cli
 	shorthands     map[string]string // of the flags for login
 	otherUsesTLS   bool              // see login.Options
 	servers        []client.Endpoint // those that the flags name

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -16,6 +17,9 @@ const loginLimit = 30 * time.Second
 type Endpoint struct {
 	Addr           string // host:port, or the absolute path of a Unix socket, which must have no colon
 	User, Password string // as for Conn.Login
+	// IfAsked is the password for a server that requires a login, if Password is empty. It comes from
+	// REDISCLI_AUTH, which may be meant for another server, so one that needs no login never gets it.
+	IfAsked string
 	// Dial opens the connection, for example with TLS. nil means plain TCP.
 	Dial func(ctx context.Context, addr string) (net.Conn, error)
 	// Spare makes Connect call AskForSpare. It is for the tools of an administrator.
@@ -62,7 +66,7 @@ func (e Endpoint) Connect(ctx context.Context) (*Conn, error) {
 	if e.Spare {
 		AskForSpare(nc)
 	}
-	err = c.Login(loginLimit, e.User, e.Password)
+	err = e.Login(c, loginLimit)
 	if !stop() {
 		return nil, fmt.Errorf("%s does not answer: %w", e.Addr, ctx.Err())
 	}
@@ -74,6 +78,51 @@ func (e Endpoint) Connect(ctx context.Context) (*Conn, error) {
 		return nil, fmt.Errorf("%s: logging in: %w", e.Addr, err)
 	}
 	return c, nil
+}
+
+// Login logs in on a new connection to the server. limit is that of Conn.Do.
+func (e Endpoint) Login(c *Conn, limit time.Duration) error {
+	if e.Password != "" || e.IfAsked == "" {
+		return c.Login(limit, e.User, e.Password)
+	}
+	if asks, err := c.needsLogin(limit); !asks {
+		return err
+	}
+	err := c.Login(limit, e.User, e.IfAsked)
+	if _, refused := errors.AsType[Error](err); refused {
+		return fmt.Errorf("%w (the password is that of REDISCLI_AUTH or VALKEYCLI_AUTH)", err)
+	}
+	return err
+}
+
+// Settled returns the endpoint for code that logs in by itself, and knows only Password. That is
+// IfAsked if the server requires a login now.
+func (e Endpoint) Settled(ctx context.Context) Endpoint {
+	offer := e.IfAsked
+	e.IfAsked = ""
+	if e.Password != "" || offer == "" {
+		return e
+	}
+	c, err := e.Connect(ctx)
+	if err != nil {
+		return e // the caller's own connection reports it
+	}
+	defer c.Close()
+	defer context.AfterFunc(ctx, c.Close)()
+	if asks, _ := c.needsLogin(loginLimit); asks {
+		e.Password = offer
+	}
+	return e
+}
+
+// needsLogin reports whether the server refuses commands until a login. Other error replies, such
+// as LOADING, are left for the next command to meet.
+func (c *Conn) needsLogin(limit time.Duration) (bool, error) {
+	_, err := c.Do(limit, "PING")
+	if reply, answered := errors.AsType[Error](err); answered {
+		return strings.HasPrefix(string(reply), "NOAUTH"), nil
+	}
+	return false, err
 }
 
 // ConnectTo does what Connect does, for another node of the server's cluster.

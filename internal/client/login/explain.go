@@ -28,8 +28,12 @@ func Explain(err error, servers ...client.Endpoint) error {
 	case errors.Is(err, ErrTLSPort), strings.Contains(text, "KEVY_"):
 		// The error is explained already.
 	case strings.Contains(text, "NOAUTH "):
-		return fmt.Errorf("%w The password goes into the URL, into --password, or into the environment variable "+
-			"KEVY_REQUIREPASS. --login-user names the user", err)
+		stop := "."
+		if strings.HasSuffix(text, stop) {
+			stop = ""
+		}
+		return fmt.Errorf("%w%s The password goes into the URL, into --password, or into the environment variable "+
+			"KEVY_REQUIREPASS or REDISCLI_AUTH. --login-user names the user", err, stop)
 	case strings.Contains(text, "no user is named") && !strings.Contains(text, "--login-user"):
 		return fmt.Errorf("%w: the user goes into the URL, or into --login-user", err)
 	case strings.Contains(text, "tls: certificate required"):

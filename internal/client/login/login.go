@@ -59,7 +59,8 @@ var Flags = []Flag{
 		func(o *Options, text string) { o.User = text },
 	},
 	{
-		"password", Secret, "the user's `password`; default: the password in the URL, or KEVY_REQUIREPASS",
+		"password", Secret,
+		"the user's `password`; default: the password in the URL, or KEVY_REQUIREPASS, or REDISCLI_AUTH",
 		func(o *Options, text string) { o.Password, o.hasPassword = text, true },
 	},
 	{
@@ -141,6 +142,7 @@ func (o *Options) complete(a address) client.Endpoint {
 		e.Password = o.Password
 	default:
 		e.Password = serverPassword()
+		e.IfAsked = cmp.Or(os.Getenv("REDISCLI_AUTH"), os.Getenv("VALKEYCLI_AUTH"))
 	}
 	if a.transport == withTLS || a.transport == unstated && o.TLS {
 		e.Dial = func(ctx context.Context, addr string) (net.Conn, error) {

@@ -93,7 +93,7 @@ func (s *Servers) connect(ctx context.Context, i int, limit time.Duration) (*cli
 // greet logs in and names the connection. One of several servers must be a primary. HELLO sets the
 // name and returns the role, and needs no permission. The caller limits the time.
 func (s *Servers) greet(c *client.Conn, server *client.Endpoint) error {
-	if err := c.Login(0, server.User, server.Password); err != nil {
+	if err := server.Login(c, 0); err != nil {
 		return fmt.Errorf("%s: logging in: %w", server.Addr, err)
 	}
 	several, hello := len(s.List) > 1, []string{"HELLO", "2"}
