@@ -66,7 +66,7 @@ const (
 	AuditAll            // no argument is secret
 	AuditSettings       // names of settings, and the values that are not secret
 	AuditRules          // ACL rules, except for passwords
-	AuditKeywords       // only keywords, because the other arguments may have values of keys
+	AuditKeywords       // only keywords and times, because the others may have values of keys
 )
 
 // Secret says where the requests of a command can have a password. The slow log and MONITOR hide

@@ -2,10 +2,13 @@ package audit
 
 import (
 	"bytes"
+	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/kevydb/kevy/internal/base/ascii"
+	"github.com/kevydb/kevy/internal/base/units"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/config"
 )
@@ -32,12 +35,28 @@ func showRule(args [][]byte, i int) bool { return !bytes.ContainsAny(args[i], ">
 // options are the words of the PAST commands that say what kind of request it was.
 var options = []string{
 	"before", "since", "until", "latest", "id", "prefix", "key", "keys", "user", "client", "command", "dryrun",
+	"unnamed", "addr", "exact", "cause", "except", "db", "onconflict", "byfield", "onlyfield", "whole", "partial",
+	"writeto", "writeuser", "writepassword", "aftercopy", "count", "missing", "alldbs", "inparts",
 }
 
-// showOption shows only those words. The other arguments may have values of keys, such as the
-// secret that a PAST.FORGET is to erase.
+var cursors = regexp.MustCompile(`^\d+:\d+(,\d+:\d+)*$`)
+
+// showOption shows those words, the policy for conflicts, and points that are times or cursors. The
+// other arguments may have values of keys, such as the secret that a PAST.FORGET is to erase.
 func showOption(args [][]byte, i int) bool {
-	return slices.ContainsFunc(options, func(word string) bool { return hasWord(args[i:i+1], word) })
+	isOneOf := func(at int, words ...string) bool {
+		return slices.ContainsFunc(words, func(word string) bool { return hasWord(args[at:at+1], word) })
+	}
+	switch {
+	case i > 0 && isOneOf(i-1, "writepassword"):
+		return false
+	case isOneOf(i, options...):
+		return true
+	case i == 0 || isOneOf(i-1, "since", "until", "before"): // PAST.RESTORE begins with its point
+		_, err := units.ParseTime(string(args[i]), time.Now())
+		return err == nil || cursors.Match(args[i])
+	}
+	return isOneOf(i-1, "onconflict") && isOneOf(i, "keep", "merge", "overwrite")
 }
 
 func hasWord(args [][]byte, word string) bool {

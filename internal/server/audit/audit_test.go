@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"bytes"
 	"fmt"
 	"log/slog"
 	"strings"
@@ -37,4 +38,23 @@ func TestFlood(t *testing.T) {
 			t.Error(out.String())
 		}
 	})
+}
+
+// The line of an undo says how and over which time it has worked, and shows no key or value.
+func TestArgumentsOfPastCommands(t *testing.T) {
+	for line, want := range map[string]string{
+		"command FLUSHALL since 2026-03-01T10:41:52.306Z until -5m ONCONFLICT merge BYFIELD": "command ? " +
+			"since 2026-03-01T10:41:52.306Z until -5m ONCONFLICT merge BYFIELD",
+		"SINCE 7:120,7:98 UNTIL latest ONCONFLICT OVERWRITE":  "SINCE 7:120,7:98 UNTIL latest ONCONFLICT OVERWRITE",
+		"SINCE before:secret UNTIL since:10:42,before:secret": "SINCE ? UNTIL ?",
+		"SINCE 10:42 KEY 10:43 PREFIX merge":                  "SINCE 10:42 KEY ? PREFIX ?",
+		"ID 1772361712306 WRITETO 5f3a WRITEPASSWORD partial": "ID ? WRITETO ? WRITEPASSWORD ?",
+		"10:42 KEY 10:43 MISSING":                             "10:42 KEY ? MISSING",
+		"BEFORE -1h DRYRUN":                                   "BEFORE -1h DRYRUN",
+	} {
+		got := describe(bytes.Fields([]byte(line)), shows[command.AuditKeywords])
+		if got != strings.ReplaceAll(want, "?", redacted) {
+			t.Errorf("%s is logged as %s", line, got)
+		}
+	}
 }
