@@ -158,6 +158,7 @@ func (l *Log) maintain(second bool) {
 		return
 	}
 	pace, began := &l.dir.pace, uptime()
+	l.enter(stepSync)
 	pace.working[l.shard].Store(began)
 	defer pace.working[l.shard].Store(0)
 	defer pace.ended(began, slowCommitter)
@@ -172,13 +173,18 @@ func (l *Log) maintain(second bool) {
 	}
 
 	if policy != Always { // a sync under always may hold smu
+		l.enter(stepWriteBack)
 		l.writeBack()
 	}
+	l.enter(stepRelease)
 	l.releaseCache()
+	l.enter(stepWrite)
 	l.housekeep(second)
 	if l.shard == 0 {
+		l.enter(stepGenerations)
 		l.dir.maintainGenerations(second)
 		if second && policy == No {
+			l.enter(stepSync)
 			l.probe()
 		}
 	}
@@ -222,6 +228,7 @@ func (l *Log) housekeep(second bool) {
 
 	mayRoll := time.Now().After(l.w.rollAt)
 	l.wmu.Unlock()
+	l.enter(stepRoll)
 	if mayTry && mayRoll && (size >= l.segmentBytes || l.setBack.Load()) && l.Err() == nil && l.roll() == nil &&
 		l.onRoll != nil {
 		l.onRoll()

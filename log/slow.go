@@ -9,18 +9,44 @@ import (
 // a segment ends, and ext4 blocks it while its journal waits for the disk. The committers meet a
 // slow disk first, because they sync. The loops then keep away from the files.
 const (
-	slowCommitter = 250 * time.Millisecond // for one round of a committer's work
-	slowReserve   = 100 * time.Millisecond
-	slowWrite     = 50 * time.Millisecond
-	lockPatience  = 20 * time.Millisecond
-	slowMemory    = 10 * time.Second // a disk that was slow is likely to be so again
+	// slowCommitter limits one round of a committer's work. A round includes an fsync, which takes
+	// tens of milliseconds on a sound but busy disk, and no loop waits for it. So it is the longest.
+	slowCommitter = 250 * time.Millisecond
+	// slowReserve is how long a loop waits for space. A reservation changes the journal and may
+	// follow a write, so it gets twice the time of a write.
+	slowReserve = 100 * time.Millisecond
+	// slowWrite is far above a copy into the page cache, even of megabytes or with a thread that was
+	// preempted. A false alarm would keep the loops from writing for slowMemory.
+	slowWrite = 50 * time.Millisecond
+	// lockPatience is how long a loop waits for another writer. It is the shortest, because giving up
+	// costs little: another goroutine writes these frames, and the disk does not count as slow.
+	lockPatience = 20 * time.Millisecond
+	slowMemory   = 10 * time.Second // a disk that was slow is likely to be so again
 )
+
+// step is a part of a committer's round.
+type step = uint32
+
+const (
+	stepSync step = iota
+	stepWriteBack
+	stepRelease
+	stepWrite
+	stepRoll
+	stepGenerations
+)
+
+var stepCalls = [...]string{
+	stepSync: "fsync", stepWriteBack: "writeback", stepRelease: "release of the page cache",
+	stepWrite: "write or fallocate", stepRoll: "new segment", stepGenerations: "update of the manifest",
+}
 
 // pace records how the disk of a directory keeps up. Its times are readings of uptime.
 type pace struct {
-	slowAt  atomic.Int64            // the end of the last slow call, or 0
-	working [MaxShards]atomic.Int64 // since when each committer works, or 0
-	probed  int64                   // the logs' bytes at the last probe; it belongs to the first committer
+	slowAt  atomic.Int64             // the end of the last slow call, or 0
+	working [MaxShards]atomic.Int64  // since when each committer works, or 0
+	step    [MaxShards]atomic.Uint32 // what it does meanwhile
+	probed  int64                    // the logs' bytes at the last probe; it belongs to the first committer
 }
 
 var processStart = time.Now()
@@ -36,13 +62,26 @@ func (p *pace) ended(began int64, limit time.Duration) {
 
 // Stalled returns for how long the logs have been waiting for the disk, or 0.
 func (d *Dir) Stalled() (longest time.Duration) {
-	for i := range d.logs {
-		if since := d.pace.working[i].Load(); since != 0 {
-			longest = max(longest, time.Duration(uptime()-since))
-		}
-	}
+	longest, _, _ = d.LongestStall()
 	return longest
 }
+
+// LongestStall is Stalled, and also names the shard that has waited that long and the call that
+// it waits in. The name of the call is for people, and may change.
+func (d *Dir) LongestStall() (longest time.Duration, shard int, call string) {
+	for i := range d.logs {
+		if since := d.pace.working[i].Load(); since != 0 {
+			if waited := time.Duration(uptime() - since); waited > longest {
+				longest, shard = waited, i
+				call = stepCalls[d.pace.step[i].Load()]
+			}
+		}
+	}
+	return longest, shard, call
+}
+
+// enter records the step that the log's committer begins.
+func (l *Log) enter(s step) { l.dir.pace.step[l.shard].Store(s) }
 
 // Slow reports whether a write may have to wait for the disk.
 func (d *Dir) Slow() bool {

@@ -61,7 +61,7 @@ func (w *Watch) Run(ctx context.Context, dir func() *log.Dir, logger *slog.Logge
 		select {
 		case <-cadence.After(period):
 			w.sample(dir(), time.Now())
-			w.judge(w.dir.Stalled(), time.Now(), logger)
+			w.judge(time.Now(), logger)
 		case <-ctx.Done():
 			return
 		}
@@ -90,13 +90,15 @@ func (w *Watch) sample(dir *log.Dir, now time.Time) {
 }
 
 // judge counts and logs delays.
-func (w *Watch) judge(stalled time.Duration, now time.Time, logger *slog.Logger) {
+func (w *Watch) judge(now time.Time, logger *slog.Logger) {
+	stalled, shard, call := w.dir.LongestStall()
 	switch since := now.Sub(w.counted).Round(period); {
 	case stalled >= overdue && since >= overdue:
 		w.delays.Add(1)
 		if w.counted = now; now.Sub(w.warned) >= calm {
 			w.warned = now
 			logger.Warn("the disk is slow: writes may wait, and a power failure would lose those that are not synced",
+				"shard", shard, "call", call,
 				"waiting_for", stalled.Round(period), "oldest_unsynced_write", w.Status().Unsynced.Round(period))
 		}
 	case since >= calm && !w.warned.IsZero():
