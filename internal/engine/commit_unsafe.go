@@ -11,13 +11,13 @@ import (
 const (
 	// fewUnsafe is how many changes a read compares one by one. A turn seldom has more.
 	fewUnsafe = 128
-	// mostUnsafe bounds the memory of a shard's list. Beyond it all keys count as changed.
-	mostUnsafe = 1 << 17
+	// maxPendingKeys bounds the memory of a shard's list. Beyond it all keys count as changed.
+	maxPendingKeys = 1 << 17
 )
 
-// unsafeKeys lists the changes of a shard that may not be safe yet, outside a replica group. With
+// pendingKeys lists the changes of a shard that may not be safe yet, outside a replica group. With
 // it, a read of another key does not wait for the disk. It is guarded by the shard's lock.
-type unsafeKeys struct {
+type pendingKeys struct {
 	safe       *safety
 	log        *log.Log
 	generation uint64
@@ -34,23 +34,23 @@ type unsafeKeys struct {
 type keyChange struct{ hash, group uint64 }
 
 // follow resets the list when the generation changes. All frames of an ended generation are safe.
-func (u *unsafeKeys) follow(l *log.Log) {
+func (u *pendingKeys) follow(l *log.Log) {
 	if generation := l.Generation(); u.log != l || u.generation != generation {
-		*u = unsafeKeys{safe: u.safe, log: l, generation: generation}
+		*u = pendingKeys{safe: u.safe, log: l, generation: generation}
 	}
 }
 
 // safeEnd returns the offset of the first unsafe group. Visible stops at a transaction whose other
 // parts are unsafe.
-func (u *unsafeKeys) safeEnd() uint64 { return min(u.safe.tail(u.log), u.log.Visible()) }
+func (u *pendingKeys) safeEnd() uint64 { return min(u.safe.tail(u.log), u.log.Visible()) }
 
 // add records that the next group of l changes a key.
-func (u *unsafeKeys) add(l *log.Log, key []byte) {
+func (u *pendingKeys) add(l *log.Log, key []byte) {
 	u.follow(l)
 	if len(u.changes)%fewUnsafe == 0 {
 		u.trim(u.safeEnd())
 	}
-	if len(u.changes) == mostUnsafe {
+	if len(u.changes) == maxPendingKeys {
 		u.addAll(l)
 	}
 	if group := l.Appended(); group >= u.all {
@@ -59,14 +59,14 @@ func (u *unsafeKeys) add(l *log.Log, key []byte) {
 }
 
 // addAll records that the next group of l may change any key.
-func (u *unsafeKeys) addAll(l *log.Log) {
+func (u *pendingKeys) addAll(l *log.Log) {
 	u.follow(l)
 	u.all = l.Appended() + 1
 	u.trim(u.all)
 }
 
 // trim forgets the groups before an offset.
-func (u *unsafeKeys) trim(end uint64) {
+func (u *pendingKeys) trim(end uint64) {
 	if len(u.changes) == 0 || u.changes[0].group >= end {
 		return
 	}
@@ -78,7 +78,7 @@ func (u *unsafeKeys) trim(end uint64) {
 }
 
 // has reports whether a key may have an unsafe change.
-func (u *unsafeKeys) has(l *log.Log, key []byte) bool {
+func (u *pendingKeys) has(l *log.Log, key []byte) bool {
 	u.follow(l)
 	end, hash := u.safeEnd(), state.Hash(0, key)
 	if u.trim(end); u.all > end {

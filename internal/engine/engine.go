@@ -242,7 +242,7 @@ func (e *Engine) start(rep *Report) error {
 	e.keyspaces = make([]*state.Keyspace, e.Dir().Shards())
 	for i := range e.keyspaces {
 		e.shards = append(e.shards, &shard{
-			unsafe: unsafeKeys{safe: &e.safe},
+			unsafe: pendingKeys{safe: &e.safe},
 			id:     i, cap: ^uint64(0), readyClock: &e.readyClock, first: e.keyspaces, markers: &e.markers,
 		})
 		lockorder.Number(&e.shards[i].mu)

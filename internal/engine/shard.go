@@ -22,7 +22,7 @@ type shard struct {
 	lg       atomic.Pointer[log.Log] // append side guarded by mu; replaced with all shard locks held
 	watched  map[dbKey]*watchedKey
 	changes  *shardChanges // nil outside a replica group
-	unsafe   unsafeKeys    // takes the place of changes there
+	unsafe   pendingKeys   // takes the place of changes there
 	lastTxn  uint64        // newest transaction with a part here
 	markedMS int64         // time of the newest marker; no later frame is older, whatever the clock says
 	dirty    uint64        // effects since the last snapshot

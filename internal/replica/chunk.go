@@ -15,8 +15,8 @@ import (
 
 // Pushed messages travel in chunks. doc.go has their layout.
 const (
-	chunkBytes      = 128 << 10 // of a message, at most
-	leastCompressed = 512
+	chunkBytes    = 128 << 10 // of a message, at most
+	minCompressed = 512
 
 	chunkCompressed = 1 << 0
 	chunkLast       = 1 << 1 // of its message

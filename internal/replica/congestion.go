@@ -50,7 +50,7 @@ func (c *congestion) note(a arrival) bool {
 
 	if length := a.at.Sub(c.period); length >= standingTime {
 		// A heartbeat that is late for once says nothing about a link, so it takes some bytes.
-		full := !c.punctual && c.waited > length/2 && c.wire > 4*leastCompressed
+		full := !c.punctual && c.waited > length/2 && c.wire > 4*minCompressed
 		if full {
 			c.capacity = float64(c.wire) / length.Seconds()
 		}

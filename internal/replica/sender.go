@@ -73,7 +73,7 @@ func (s *sender) writeChunks(rest []byte, lastFlags byte) error {
 		if rest = rest[len(data):]; len(rest) == 0 {
 			flags = lastFlags
 		}
-		if len(data) >= leastCompressed && s.compress.Load() {
+		if len(data) >= minCompressed && s.compress.Load() {
 			flags |= chunkCompressed
 		}
 		if err := s.write(s.chunks.encode(data, flags)); err != nil || len(rest) == 0 {

@@ -20,8 +20,8 @@ const (
 	termCost = 128 // besides its prefix
 	// longestTerm bounds the look-ups for a key. A longer prefix gets the list of its beginning.
 	longestTerm = 96
-	// mostTerms is how many prefixes a query may have. With more it would push all others out.
-	mostTerms = 4096
+	// maxTerms is how many prefixes a query may have. With more it would push all others out.
+	maxTerms = 4096
 )
 
 // Index has the posting lists of one directory. It is safe for concurrent use.

@@ -54,7 +54,7 @@ func (q *Query) Leave() { q.x.queries.Add(-1) }
 // register makes sure that the query's prefixes are recorded from now on. It returns false if it
 // has too many. REQUIRES: x.mu held.
 func (q *Query) register() bool {
-	if len(q.Prefixes) > mostTerms {
+	if len(q.Prefixes) > maxTerms {
 		return false
 	}
 	for q.terms == nil || slices.ContainsFunc(q.terms, func(t *term) bool { return t.dropped }) {

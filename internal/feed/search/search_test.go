@@ -30,9 +30,15 @@ func randomLog(t *testing.T, rng *rand.Rand, groups int) (dir *log.Dir, frames [
 	}
 	t.Cleanup(func() { dir.Close(false) })
 	key := func() string { return fmt.Sprintf("%c%d", 'a'+int(rng.ExpFloat64()/1.4), rng.IntN(100)) }
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
 	l := dir.Log(0)
 	for i := range groups {
-		l.Reserve(1 << 10)
+		must(l.Reserve(1 << 10))
 		l.Begin(1, log.ByClient, 0, 0)
 		for range 1 + rng.IntN(10)/9*3 {
 			line := "SET " + key() + " v"
@@ -41,24 +47,28 @@ func randomLog(t *testing.T, rng *rand.Rand, groups int) (dir *log.Dir, frames [
 			} else if n < 50 {
 				line = "DEL " + key() + " " + key()
 			}
-			e, _ := effect.FromArgv(bytes.Fields([]byte(line)))
+			e, err := effect.FromArgv(bytes.Fields([]byte(line)))
+			must(err)
 			e.DB = uint16(rng.IntN(400) / 399)
 			l.Append(&e)
 		}
 		l.End()
 		if i%1000 == 0 {
-			l.Sync()
+			must(l.Sync())
 			runtime.Gosched()
 		}
 		if i == groups/2 {
-			dir.Seal()
+			_, err := dir.Seal()
+			must(err)
 		}
 	}
-	l.Sync()
+	must(l.Sync())
 
-	r, _ := l.NewReader(l.Oldest(), log.ReaderOptions{})
+	r, err := l.NewReader(l.Oldest(), log.ReaderOptions{})
+	must(err)
 	defer r.Close()
-	for _, err := r.Next(); err == nil; _, err = r.Next() {
+	for _, err := r.Next(); err != io.EOF; _, err = r.Next() {
+		must(err)
 		frames = append(frames, r.Keep())
 	}
 	return dir, frames
