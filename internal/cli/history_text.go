@@ -52,7 +52,7 @@ func rowText(r *activity.Row) string {
 		clockText(r.FirstMS, time.TimeOnly), writerText(r.Address, r.User, r.Client), changesText(r), status)
 }
 
-// changesText says what a row has changed, as in "1,500 UNLINK on sess:" or "4 flushes in 3 s".
+// changesText says what a row has changed, as in "1,500 UNLINK on sess:*" or "4 flushes in 3 s".
 func changesText(r *activity.Row) string {
 	n := withCommas(r.Changes)
 	text := n + " " + strings.Join(append([]string{cmp.Or(r.Command, r.Cause)}, r.OtherCommands...), ", ")
@@ -66,7 +66,7 @@ func changesText(r *activity.Row) string {
 	case r.Prefix == "":
 		text += " on keys without a colon"
 	case r.Prefix != activity.AnyPrefix:
-		text += " on " + plainText(r.Prefix)
+		text += " on " + plainText(r.Prefix) + "*"
 	}
 	if r.OtherPrefixes > 0 {
 		text += fmt.Sprintf(" and %d more", r.OtherPrefixes)
