@@ -47,8 +47,9 @@
 // The other keys outside transactions are merged within that copy, and the plans of each group use
 // the memory of the group before it.
 //
-// The timeline of a busy counter or queue is condensed while the log is read. A long stream is
-// built without the lock (write_stream.go).
+// The timeline of a busy counter or queue is condensed while the log is read, and the saves of a
+// string or hash are kept as differences. A long stream is built without the lock
+// (write_stream.go).
 //
 // The record of a key is attached to the undo's frames on that key. So after a crash
 // the log says exactly what is done, and the same request does the rest. If a key keeps its value

@@ -15,7 +15,7 @@ func (r *run) measure() (grow int64, err error) {
 	for _, p := range r.replays {
 		for _, d := range p.databases {
 			d.planning = true
-			grow += d.Former.UsedBytes() + d.timelines.bytes()
+			grow += d.Former.UsedBytes() + d.timelines.expandedBytes()
 		}
 	}
 

@@ -13,12 +13,13 @@ import (
 // timelines has the changes of each key, oldest first. Most keys have few changes, and an undo may
 // have millions of keys. So short timelines are strings of a keyspace, outside the Go heap.
 type timelines struct {
-	short     *state.Keyspace // has all keys; the value is empty if the timeline is in long
-	long      map[string]*longTimeline
-	longBytes int64
-	longCount int64  // the number of changes in long
-	from      []byte // the keys of short before this one count as removed
-	byField   bool   // as in the request
+	short        *state.Keyspace // has all keys; the value is empty if the timeline is in long
+	long         map[string]*longTimeline
+	longBytes    int64
+	longCount    int64  // the number of changes that plans unpack from long
+	longExpanded int64  // see expandedBytes
+	from         []byte // the keys of short before this one count as removed
+	byField      bool   // as in the request
 
 	buf  []byte    // memory for packing
 	args [2][]byte // memory for folding
@@ -26,12 +27,14 @@ type timelines struct {
 
 // longTimeline is a timeline that grows without being copied for each change.
 type longTimeline struct {
-	packed        []byte
-	last          int  // where the last change begins
-	count         int  // of the changes
-	condensedSize int  // len(packed) after the last call of condenseList
-	hadTTL        bool // the key has had a TTL at some time
-	byField       bool // as in the request
+	rules.Timeline
+	condensedSize int // len(Packed) after the last call of condenseList
+}
+
+// load returns about what the timeline and a plan of its key need.
+func (t *longTimeline) load() (changes, bytes int64) {
+	load := t.Load(groupKeys)
+	return int64(load.Changes), int64(load.Bytes)
 }
 
 // mostShort is the size in bytes of the longest timeline that is a string of the keyspace.
@@ -50,6 +53,9 @@ func (s *timelines) release() {
 func (s *timelines) len() int { return s.short.Len() }
 
 func (s *timelines) bytes() int64 { return s.short.UsedBytes() + s.longBytes }
+
+// expandedBytes is bytes with each save in full. The keys can't grow by more through their changes.
+func (s *timelines) expandedBytes() int64 { return s.short.UsedBytes() + s.longExpanded }
 
 func (s *timelines) has(key []byte) bool {
 	_, ok := s.entry(key)
@@ -71,7 +77,7 @@ func (s *timelines) packed(key []byte) []byte {
 	case !ok:
 		return nil
 	case len(entry.Value()) == 0:
-		return s.long[string(key)].packed
+		return s.long[string(key)].Packed
 	}
 	return entry.Value()
 }
@@ -82,7 +88,7 @@ func (s *timelines) read(changes []rules.Change, key []byte, from int, m *rules.
 	all := s.packed(key)
 	rest := all[from:]
 	if t := s.long[string(key)]; t != nil && from == 0 {
-		changes = slices.Grow(changes, t.count+t.count/8) // so that later ones seldom need a copy
+		changes = slices.Grow(changes, t.Count+t.Count/8) // so that later ones seldom need a copy
 	}
 	if len(all) <= mostShort {
 		rest = m.Bytes.Clone(rest) // the next fold may move the string
@@ -91,22 +97,25 @@ func (s *timelines) read(changes []rules.Change, key []byte, from int, m *rules.
 		changes = append(changes, rules.Change{})
 		rest = changes[len(changes)-1].Unpack(rest, key, &m.Args)
 	}
+	if from == 0 {
+		changes = rules.Expand(changes)
+	}
 	return changes, len(all)
 }
 
-// add appends a change to the timeline of its key. With mayCondense, the change may take the place
-// of the one before it. That is allowed only while no result of read is in use.
+// add appends a change to the timeline of its key. With mayCondense, the earlier changes may be
+// rewritten. That is allowed only while no result of read is in use.
 func (s *timelines) add(c *rules.Change, mayCondense bool) error {
 	key := c.Key()
 	if t := s.long[string(key)]; t != nil {
 		s.account(t, -1)
-		t.add(c, mayCondense)
+		t.Add(c, mayCondense)
 		s.account(t, 1)
 		return nil
 	}
 
 	s.buf = c.Pack(append(s.buf[:0], s.packed(key)...))
-	return s.store(key)
+	return s.store(key, c.IsSeries())
 }
 
 // begin gives a key a timeline with its first changes. REQUIRES: the key has none.
@@ -115,17 +124,18 @@ func (s *timelines) begin(key []byte, changes ...rules.Change) error {
 	for i := range changes {
 		s.buf = changes[i].Pack(s.buf)
 	}
-	return s.store(key)
+	return s.store(key, false)
 }
 
-// store makes s.buf the timeline of a key. REQUIRES: the key has no long timeline.
-func (s *timelines) store(key []byte) error {
-	if len(s.buf) > mostShort {
-		t := &longTimeline{byField: s.byField}
+// store makes s.buf the timeline of a key. One with a series is long at any size, because only a
+// long one knows what its plan needs. REQUIRES: the key has no long timeline.
+func (s *timelines) store(key []byte, hasSeries bool) error {
+	if len(s.buf) > mostShort || hasSeries {
+		t := &longTimeline{Timeline: rules.Timeline{ByField: s.byField}}
 		for rest := s.buf; len(rest) > 0; {
 			var c rules.Change
 			rest = c.Unpack(rest, key, nil)
-			t.add(&c, false)
+			t.Add(&c, false)
 		}
 		// The key stays in short with an empty value, which says that its timeline is in long.
 		s.long[string(key)], s.buf = t, nil
@@ -135,25 +145,12 @@ func (s *timelines) store(key []byte) error {
 	return rules.Fold(s.short, &effect.Effect{Op: effect.Set, Args: s.args[:]})
 }
 
-func (t *longTimeline) add(c *rules.Change, mayCondense bool) {
-	t.hadTTL = t.hadTTL || c.FoundTTL()
-	if mayCondense && c.Effect.Op == effect.Set {
-		var last rules.Change
-		last.Unpack(t.packed[t.last:], c.Key(), nil)
-		if both, ok := rules.Condense(&last, c, t.hadTTL, t.byField); ok {
-			t.packed, c = t.packed[:t.last], &both
-			t.count--
-		}
-	}
-	t.count++
-	t.last = len(t.packed)
-	t.packed = c.Pack(t.packed)
-}
-
 // account adds a long timeline to the sums, or with the sign -1 takes it out of them.
 func (s *timelines) account(t *longTimeline, sign int64) {
-	s.longBytes += sign * int64(len(t.packed))
-	s.longCount += sign * int64(t.count)
+	changes, bytes := t.load()
+	s.longBytes += sign * bytes
+	s.longCount += sign * changes
+	s.longExpanded += sign * int64(t.ExpandedBytes())
 }
 
 // leastListGrowth is the number of bytes by which a timeline grows before condenseList looks again.
@@ -164,21 +161,21 @@ const leastListGrowth = 64 << 10
 // has the former key. REQUIRES: no result of read is in use.
 func (s *timelines) condenseList(key []byte, former *state.Keyspace) {
 	t := s.long[string(key)]
-	if t == nil || t.hadTTL {
+	if t == nil || t.HadTTL {
 		return
 	}
-	growth, k := len(t.packed)-t.condensedSize, rules.Lookup(former, key)
+	growth, k := len(t.Packed)-t.condensedSize, rules.Lookup(former, key)
 	if growth < max(leastListGrowth, t.condensedSize) || (k.Exists && growth < former.Size(k.Entry)) {
 		return
 	}
 
 	changes, _ := s.read(nil, key, 0, new(rules.Memory))
 	s.account(t, -1)
-	*t = longTimeline{byField: s.byField}
+	*t = longTimeline{Timeline: rules.Timeline{ByField: s.byField}}
 	for _, c := range rules.CondenseList(k, changes) {
-		t.add(&c, false)
+		t.Add(&c, false)
 	}
-	t.condensedSize = len(t.packed)
+	t.condensedSize = len(t.Packed)
 	s.account(t, 1)
 }
 
@@ -190,7 +187,11 @@ var mostKeyBytes int64 = 2 << 30
 
 // checkSize returns an error if the changes of a key need more than mostKeyBytes.
 func (s *timelines) checkSize(key []byte) error {
-	if t := s.long[string(key)]; t != nil && int64(len(t.packed))+int64(t.count)*changeBytes > mostKeyBytes {
+	t := s.long[string(key)]
+	if t == nil {
+		return nil
+	}
+	if changes, bytes := t.load(); bytes+changes*changeBytes > mostKeyBytes {
 		return fmt.Errorf("the changes of key %.100q since the first selected one need more than %d MiB of memory: "+
 			"nothing was changed. Leave the key out with EXCEPT; PAST.RESTORE can put it back", key, mostKeyBytes>>20)
 	}

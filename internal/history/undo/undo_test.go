@@ -25,6 +25,7 @@ type store struct {
 	Undoer
 	policy  Policy
 	byField bool
+	author  log.Author // of the commands
 }
 
 // openStore opens a store with one shard, so that an undo writes deleted strings in key order.
@@ -49,7 +50,7 @@ func (s *store) do(lines ...string) string {
 		}
 		c.Cmd, _ = command.Resolve(c.Args)
 		c.W, w.Buf = &w, nil
-		s.Run(c, new(engine.Ticket))
+		s.Run(c, &engine.Ticket{Author: s.author})
 	}
 	return strings.Join(strings.Fields(string(w.Buf)), " ")
 }

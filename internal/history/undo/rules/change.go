@@ -38,6 +38,9 @@ type Change struct {
 	LaterWrite    bool // that difference is a write which Redis took after loading the dump
 	copyAdds      bool // it is what such a copy has added or replaced, which no undo takes back
 	condensed     bool // it is not as it was logged: see condense.go
+	inSeries      bool // it is a save that was read from a series
+
+	series *series // if set, the change stands for all saves of this series
 
 	// The logged key before and after the change.
 	existed, exists     bool
@@ -45,6 +48,7 @@ type Change struct {
 	numberBefore        []byte // of an increment: the number before it; empty if there was none
 
 	// A plan sets these fields, and Pack leaves them out.
+	hidden   int           // by how much its index exceeds its place: see changeList
 	undone   partSet       // the parts on which the change is undone
 	tookBack []recordEntry // of a change by an undo: what that undo took back on this key
 	skipTo   int           // if not 0, all changes from here to before this index are undone increments

@@ -28,6 +28,9 @@ type composer struct {
 //
 // If a record names changes that are missing here, that undo's writes count as somebody else's.
 // lacksMS then is the time from which the log would have to be read to find those changes.
+//
+// REQUIRES: Expand has returned the changes. So no record concerns a series, and the composer's
+// indexes are simply places in the list.
 func Compose(changes []Change, byField bool) (open bool, lacksMS int64) {
 	m := composer{byField: byField}
 	undos := m.applyRecords(changes, 1) // an undo at the index 0 has nothing before it
@@ -64,12 +67,7 @@ func Earlier(a, b int64) int64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 func (m *composer) applyRecords(changes []Change, start int) (undos []earlierUndo) {
 	m.changes = changes
 	for to := len(changes); to > start; {
-		// Step back over changes[from:to]: all writes of one undo, which share an ID, or one other
-		// change. An equal ID alone shows no undo: SET on a hash is a DEL and a SET with one ID.
-		from := to - 1
-		for from > 0 && changes[from-1].ID == changes[from].ID && changes[from-1].ByUndo() {
-			from--
-		}
+		from := firstOfUndo(changes, to)
 
 		// Only an undo has a record. applyRecord returns false if that undo is not in force.
 		u := earlierUndo{from: from, to: to, oldest: from}
@@ -79,6 +77,16 @@ func (m *composer) applyRecords(changes []Change, start int) (undos []earlierUnd
 		to = from
 	}
 	return undos
+}
+
+// firstOfUndo steps back over changes[from:to]: all writes of one undo, which share an ID, or one
+// other change. An equal ID alone shows no undo: SET on a hash is a DEL and a SET with one ID.
+func firstOfUndo(changes []Change, to int) (from int) {
+	from = to - 1
+	for from > 0 && changes[from-1].ID == changes[from].ID && changes[from-1].ByUndo() {
+		from--
+	}
+	return from
 }
 
 // applyRecord marks the writes of an earlier undo, m.changes[u.from:u.to], as undone. So it does

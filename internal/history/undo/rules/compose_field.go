@@ -15,11 +15,13 @@ func (m *composer) reopenedBefore(u *earlierUndo, r *record) int {
 	if !m.byField || r.byField || len(r.discarded) > 0 {
 		return 0
 	}
-	for i := u.from - 1; i > 0; i-- {
-		c := &m.changes[i]
+	wasRepeated := func(c *Change) bool {
 		byClient := c.isSave() && c.existed && !c.ByUndo()
 		byRepair := len(c.Record) > 0 && c.Record[0] == firstPieceByField
-		if c.Role == Other && (byClient || byRepair) {
+		return c.Role == Other && (byClient || byRepair)
+	}
+	for i := u.from - 1; i > 0; i-- {
+		if m.changes[i].any(wasRepeated) {
 			return i
 		}
 	}

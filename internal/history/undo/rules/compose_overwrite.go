@@ -18,8 +18,8 @@ func (v *verdict) discardedEntries() (entries []recordEntry) {
 	}
 
 	// Overwrite replaces or deletes the whole key. An entry without parts stands for all parts.
-	if v.discardsAllFrom < len(v.changes) {
-		entries = append(entries, recordEntry{id: v.changes[v.discardsAllFrom].ID})
+	if v.discardsAllFrom < v.changes.len() {
+		entries = append(entries, recordEntry{id: v.exactly(v.discardsAllFrom).ID})
 	}
 
 	// A part that gets its former value loses all that others did to it since its first claim.
@@ -37,7 +37,7 @@ func (v *verdict) discardedEntries() (entries []recordEntry) {
 		partsFrom[v.deletedAt] = append(partsFrom[v.deletedAt], TTLPart)
 	}
 	for _, index := range slices.Sorted(maps.Keys(partsFrom)) {
-		entries = append(entries, recordEntry{v.changes[index].ID, partsFrom[index]})
+		entries = append(entries, recordEntry{v.exactly(index).ID, partsFrom[index]})
 	}
 	return entries
 }

@@ -72,7 +72,9 @@ func (k *Plan) Delta() *Delta {
 
 // counting reports whether others have lately incremented the key, and whether a number has fallen.
 func (k *Plan) counting() (counted, falls bool) {
-	for _, c := range k.Changes[max(0, len(k.Changes)-recentChanges):] {
+	changes := changeList(k.Changes)
+	for i := max(0, changes.len()-recentChanges); i < changes.len(); i++ {
+		c := changes.at(i)
 		if c.Role != Other || !c.increments() {
 			continue
 		}

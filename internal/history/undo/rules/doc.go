@@ -18,7 +18,7 @@
 //	effect    a write in the form that the log has: INCR n is logged as SET n 8
 //	frame     one entry of the log. A group is frames that are logged as one atomic step
 //	part      a string's value, a field, a member, a key's TTL; a list or a stream as a whole
-//	change    what one frame of the log did to one key. Its index is its place in the key's changes
+//	change    what one frame of the log did to one key. Its index counts the key's changes before it
 //	matching  of a change: the undo's request selects it. The comments call its client "bad"
 //	undone    of a change: an earlier undo took it back, or wrote it. It counts as never made
 //	open      of a change: matching, and not yet undone on all its parts
@@ -56,6 +56,7 @@
 //	discarded  of somebody else's change: Overwrite has dropped it to restore a former value
 //	collision  a sign that the application has acted on the damage, such as an ID given out twice
 //	condensed  of a change: joined with others or shortened to save memory, so not as it was logged
+//	series     saves that follow each other, kept as differences. One Change stands for them all
 //	full copy  a resynchronization from a Redis primary, logged as the differences to what kevy had
 //	piece      as much of a record as fits into one frame
 //
@@ -169,6 +170,17 @@
 // The matching changes stay open, so other paths can follow. Later undos take its writes for
 // repairs by hand.
 //
+// # Many saves
+//
+// A session may be saved 100,000 times, and each save differs little from the one before. So a
+// Timeline keeps such saves, and the EXPIREs between them, as a series. That has a few bytes for
+// each, whoever has made it. A plan reads a series save by save, and holds only one at a time.
+//
+// Each save of a series has an index, but the whole series has one place in Plan.Changes. The
+// method at finds the change with an index, or its series. That is enough to learn that a change is
+// no increment, is not undone, or is in no matching transaction. trial.exactly finds the save
+// itself. A save that an earlier undo has taken back needs marks, so Expand takes it out first.
+//
 // # Transactions
 //
 // A transaction is undone whole or not at all. It stays if one of its parts is a conflict or was
@@ -192,9 +204,11 @@
 // # Files
 //
 //	observe.go      Keys.Observe turns a logged effect into changes (change.go)
+//	timeline.go     packs the changes of a key (pack.go), and says what memory they need
 //	condense.go     shortens the changes of a busy counter or queue
+//	series*.go      keeps saves as differences (difference.go), and finds changes by their indexes
 //	plan.go         Plan is the entry point for one key
-//	compose*.go     applies the records of earlier undos (record.go)
+//	compose*.go     applies the records of earlier undos (record*.go)
 //	trial*.go       runs the changes, and notes the history of each part (history.go)
 //	merge*.go       repeats somebody else's change on the merged key, type by type
 //	field*.go       repeats somebody else's save by field

@@ -19,54 +19,56 @@ func (c *Change) isSave() bool {
 	return (c.Effect.Op == effect.Set || c.Effect.Op == effect.HSet) && !c.increments() && !c.Copied
 }
 
-// noteLoaded gives each save among some new changes the logged values that it has replaced. It runs
-// the changes on a copy of the former key, so that timelines need not hold each text twice.
-func (k *Plan) noteLoaded(changes []Change) error {
-	err := k.beginLoaded()
-	for i := 0; i < len(changes) && err == nil; i++ {
-		c := &changes[i]
-		switch e := &c.Effect; {
-		case c.isSave() && e.Op == effect.HSet:
-			// Field by field, because HSET h a 1 a 2 replaces its own 1.
-			c.loaded = k.Memory.values.Room(len(e.Args) / 2)
-			for pair := range slices.Chunk(e.Args[1:], 2) {
-				found := Lookup(k.loaded, k.Key).read(Part{state.TypeHash, string(pair[0])}).liveAt(c.ttlTime())
-				c.loaded = append(c.loaded, found)
-				if !found.is(pair[1]) {
-					err = cmp.Or(err, k.fold(k.loaded, effect.HSet, pair...))
-				}
+// noteLoaded applies a change to the logged key in loaded. If the change is a save, it gets the
+// values that it has replaced there. So timelines need not hold each text twice.
+func (k *Plan) noteLoaded(loaded *state.Keyspace, c *Change) (err error) {
+	switch e := &c.Effect; {
+	case c.isSave() && e.Op == effect.HSet:
+		// Field by field, because HSET h a 1 a 2 replaces its own 1.
+		c.loaded = k.Memory.values.Room(len(e.Args) / 2)
+		for pair := range slices.Chunk(e.Args[1:], 2) {
+			found := Lookup(loaded, k.Key).read(Part{state.TypeHash, string(pair[0])}).liveAt(c.ttlTime())
+			c.loaded = append(c.loaded, found)
+			if !found.is(pair[1]) {
+				err = cmp.Or(err, k.fold(loaded, effect.HSet, pair...))
 			}
-		case c.isSave():
-			c.loaded = append(k.Memory.values.Room(1), Lookup(k.loaded, k.Key).read(Part{Type: state.TypeString}))
-			err = Fold(k.loaded, e)
-		default:
-			err = k.foldLoaded(changes[i : i+1])
 		}
+		return err
+	case c.isSave():
+		c.loaded = append(k.Memory.values.Room(1), Lookup(loaded, k.Key).read(Part{Type: state.TypeString}))
 	}
-	return err
+	return foldTexts(loaded, &c.Effect)
 }
 
-// beginLoaded makes k.loaded a copy of the former string or hash, unless that is done.
+// beginLoaded makes k.loaded a copy of the former string or hash.
 func (k *Plan) beginLoaded() error {
-	if k.loaded != nil {
-		return nil
-	}
 	k.loaded = k.Keys.scratch(loadedKeys)
-	err := k.fold(k.loaded, effect.Del)
+	return k.copyTexts(k.loaded)
+}
+
+// copyTexts makes the plan's key in a keyspace a copy of the former string or hash.
+func (k *Plan) copyTexts(to *state.Keyspace) error {
+	err := k.fold(to, effect.Del)
 	if former := Lookup(k.Keys.Former, k.Key); hasTexts(former.Type()) {
-		err = cmp.Or(err, former.CopyTo(k.loaded))
+		err = cmp.Or(err, former.CopyTo(to))
 	}
 	return err
 }
 
-// foldLoaded applies changes to k.loaded, apart from those of other types and of the key's TTL.
+// foldLoaded applies changes to k.loaded.
 func (k *Plan) foldLoaded(changes []Change) (err error) {
 	for i := range changes {
-		if e := &changes[i].Effect; e.Op == effect.Del || hasTexts(typeOf(e.Op)) {
-			err = cmp.Or(err, Fold(k.loaded, e))
-		}
+		err = cmp.Or(err, foldTexts(k.loaded, &changes[i].Effect))
 	}
 	return err
+}
+
+// foldTexts applies an effect, unless it is on another type than strings and hashes, or on the TTL.
+func foldTexts(ks *state.Keyspace, e *effect.Effect) error {
+	if e.Op == effect.Del || hasTexts(typeOf(e.Op)) {
+		return Fold(ks, e)
+	}
+	return nil
 }
 
 // fold applies an effect to a copy of the plan's key. args are the arguments after the key.
@@ -168,7 +170,7 @@ func (t *trial) adoptsHash(c *Change) bool {
 		return c.isSave() && c.Effect.Op == effect.HSet
 	}
 	merged := t.mergedKey()
-	wasSaved := func(p *partHistory) bool { return len(p.claims) > 0 && t.changes[p.claims[0]].isSave() }
+	wasSaved := func(p *partHistory) bool { return len(p.claims) > 0 && t.exactly(p.claims[0]).isSave() }
 	return merged.Type() == state.TypeHash && Passed(merged.TTL(), c.ttlTime()) && !c.increments() &&
 		slices.ContainsFunc(t.parts, wasSaved)
 }
@@ -184,15 +186,15 @@ func (t *trial) adoptHash(c *Change) (err error) {
 	counters := t.sharedCounters(c)
 
 	// The effects on a hash don't depend on its values, so they lead any version to the logged one.
-	first := t.running
+	first := t.changes.placeOf(t.running)
 	for first > 0 && !t.changes[first].createsKey() {
 		first--
 	}
 	if t.changes[first].createsKey() {
 		err = t.deleteMergedKey()
 	}
-	for i := first; i <= t.running; i++ {
-		err = cmp.Or(err, t.apply(&t.changes[i].Effect))
+	for i := first + t.changes[first].hidden; i <= t.running; i++ {
+		err = cmp.Or(err, t.apply(&t.exactly(i).Effect))
 	}
 
 	t.touchKey(c)
@@ -213,7 +215,7 @@ func (t *trial) adoptHash(c *Change) (err error) {
 func (t *trial) sharedCounters(c *Change) map[Part]string {
 	counters := map[Part]string{}
 	for p := range t.claimedValueParts {
-		counted := !slices.ContainsFunc(p.claims, func(index int) bool { return !t.changes[index].increments() })
+		counted := !slices.ContainsFunc(p.claims, func(index int) bool { return !t.changes.at(index).increments() })
 		if merged := t.mergedKey().read(p.Part); counted && merged.Exists && merged.TTL == state.NoDeadline {
 			counters[p.Part] = strings.Clone(merged.Text)
 		}
@@ -244,7 +246,7 @@ func (t *trial) touchMembers(id Part, c *Change) *partHistory {
 // respell returns the target of an edit, spelled as the found text is wherever their members agree.
 // A bad deploy may have reordered all members, and the undo changes only those that are wrong.
 func (v *verdict) respell(e edit) string {
-	if v.merges && e.rebasedAt > 0 && e.rebasedAt == len(v.changes)-1 {
+	if v.merges && e.rebasedAt > 0 && e.rebasedAt == v.changes.len()-1 {
 		return e.to.Text // it was made from the found text
 	}
 	m := v.memory
@@ -291,16 +293,23 @@ func (k *Plan) Repairable(now int64) (bool, error) {
 // MayCarryDamage reports whether somebody else may have saved again what a matching change wrote.
 // Other keys are not Repairable: counters, lists, and plain strings that have got new values.
 func MayCarryDamage(changes []Change) bool {
-	damaged := false
-	for i := range changes {
-		c := &changes[i]
+	damaged, afterSet := false, false
+	var previous, buf []byte // the text of that SET, and memory for it
+	for c := range changeList(changes).each {
 		if damaged && c.Role == Other && c.isSave() && c.existed {
-			text, previous := c.Effect.Args[1], &changes[i-1].Effect
-			if previous.Op != effect.Set || jsonfield.MayBeObject(text) || slices.Equal(text, previous.Args[1]) {
+			if text := c.Effect.Args[1]; !afterSet || jsonfield.MayBeObject(text) || slices.Equal(text, previous) {
 				return true
 			}
 		}
 		damaged = damaged || c.Role == Matching
+
+		if afterSet = c.Effect.Op == effect.Set; afterSet {
+			previous = c.Effect.Args[1]
+		}
+		if afterSet && c.inSeries {
+			buf = append(buf[:0], previous...)
+			previous = buf
+		}
 	}
 	return false
 }

@@ -224,6 +224,7 @@ func (b *Batch) Close(decided Policy) (staying int) {
 //
 // After "SET k old, bad SET k 1, SET k 2", the merge leaves 2, and the report names k.
 func (v *verdict) overwrittenParts() (list []Finding) {
+	var whole []int // the findings that are not about members
 	for p := range v.claimedParts {
 		overwritten := slices.ContainsFunc(p.claims, func(index int) bool { return v.isOverwritten(p, index) })
 		switch {
@@ -234,15 +235,22 @@ func (v *verdict) overwrittenParts() (list []Finding) {
 		case v.byField && p.Part == TTLPart && p.former.Exists && v.newTTL >= p.former.TTL:
 			// Each save of a session renews its TTL, so nothing is wrong with a later one.
 		case !v.mergesToFormer(p):
-			list = append(list, Finding{verdict: v, part: p, Cause: v.whyOverwritten(p)})
+			whole = append(whole, len(list))
+			list = append(list, Finding{verdict: v, part: p})
 		}
+	}
+
+	// The causes depend on the last claims, and a series has to be read in order.
+	slices.SortFunc(whole, func(a, b int) int { return list[a].part.lastClaim() - list[b].part.lastClaim() })
+	for _, i := range whole {
+		list[i].Cause = v.whyOverwritten(list[i].part)
 	}
 	return list
 }
 
 // whyOverwritten returns the cause of an overwritten part, or "" if somebody has simply changed it.
 func (v *verdict) whyOverwritten(p *partHistory) (cause Cause) {
-	last, now := &v.changes[p.lastClaim()], v.mergedValue(p.Part)
+	last, now := v.exactly(p.lastClaim()), v.mergedValue(p.Part)
 	switch {
 	case !hasTexts(p.Type) || !last.isSave() || !now.Exists:
 		return ""

@@ -81,7 +81,7 @@ func (t *trial) claim(id Part, index int) {
 
 	// Remember the first bad LMOVE or SMOVE. If a worker removes the moved job, it must not move back.
 	// A move that empties its source claims the source's TTL too, but has not moved that TTL anywhere.
-	if id != TTLPart && t.changes[index].movesElement() && !p.movedIn {
+	if id != TTLPart && t.changes.at(index).movesElement() && !p.movedIn {
 		p.movedIn, p.movedInAt = true, index
 	}
 }

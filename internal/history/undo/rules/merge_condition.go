@@ -53,7 +53,7 @@ func (t *trial) hasTTLOfNX(c *Change) bool {
 	if t.othersSetTTLAt == 0 || c.ttlAfter == state.NoDeadline {
 		return false
 	}
-	setter := &t.changes[t.othersSetTTLAt]
+	setter := t.changes.at(t.othersSetTTLAt)
 	return setter.Condition == log.IfAbsent && setter.ttlAfter == c.ttlAfter
 }
 

@@ -168,7 +168,7 @@ func (t *trial) expectRewrite(c *Change) {
 	m.unplaced = nil // pushCopied must not move the elements that an earlier copy has added
 	for _, e := range candidates {
 		// pushedAt is negative for an element that the list had before the two lists differed.
-		if e.pushedAt < 0 || !takenBack[t.changes[e.pushedAt].ID] {
+		if e.pushedAt < 0 || !takenBack[t.changes.at(e.pushedAt).ID] {
 			m.known[e.text] = append(m.known[e.text], e)
 		}
 	}

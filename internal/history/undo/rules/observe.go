@@ -17,10 +17,11 @@ type Keys struct {
 	// then have only one more plan, and no transaction.
 	InPlace bool
 
-	copies [3]*state.Keyspace // see scratch
+	copies [4]*state.Keyspace // see scratch
 }
 
-// loadedKeys is the number of the keyspace in which Plan.noteLoaded works.
+// loadedKeys is the number of the keyspace in which Plan.noteLoaded works. The next one is for
+// second trials.
 const loadedKeys = 2
 
 // scratch returns a keyspace that all plans share: 0 has the merged keys of the first trials, and 1

@@ -13,7 +13,7 @@ import (
 // same order.
 func (c *Change) Pack(b []byte) []byte {
 	b = packFlags(b, c.InTransaction, c.Swapped, c.Copied, c.copyAdds, c.condensed, c.existed, c.exists,
-		c.SetBack, c.LaterWrite)
+		c.SetBack, c.LaterWrite, c.series != nil)
 	b = packNumbers(b, uint64(c.Role), uint64(c.Command), uint64(c.Condition), uint64(c.Transaction),
 		c.ID.Generation, c.ID.Offset, uint64(c.TimeMS), uint64(c.AheadMS),
 		uint64(c.ttlBefore), uint64(c.ttlAfter), uint64(c.Effect.Op), uint64(len(c.Effect.Args)))
@@ -22,22 +22,28 @@ func (c *Change) Pack(b []byte) []byte {
 			b = packText(b, arg)
 		}
 	}
-	return packText(packText(b, c.numberBefore), c.Record)
+	b = packText(packText(b, c.numberBefore), c.Record)
+	if c.series != nil {
+		b = c.packSeries(b)
+	}
+	return b
 }
 
 // Unpack sets c to the first change that Pack has written to packed, and returns the bytes after
 // it. The change points into packed and key, and takes memory from args.
 func (c *Change) Unpack(packed, key []byte, args *slab.Of[[]byte]) (rest []byte) {
-	u := unpacker(packed)
+	u, isSeries := unpacker(packed), false
 	*c = Change{}
 	u.flags(&c.InTransaction, &c.Swapped, &c.Copied, &c.copyAdds, &c.condensed, &c.existed, &c.exists,
-		&c.SetBack, &c.LaterWrite)
-	c.Role, c.Command = Role(u.number()), log.Command(u.number())
-	c.Condition, c.Transaction = log.Condition(u.number()), int(u.number())
-	c.ID = log.Cursor{Generation: u.number(), Offset: u.number()}
-	c.TimeMS, c.AheadMS = int64(u.number()), int64(u.number())
-	c.ttlBefore, c.ttlAfter = int64(u.number()), int64(u.number())
-	c.Effect = effect.Effect{Op: effect.Op(u.number()), Args: args.Take(int(u.number()))}
+		&c.SetBack, &c.LaterWrite, &isSeries)
+	var n [12]uint64
+	u.numbers(n[:])
+	c.Role, c.Command = Role(n[0]), log.Command(n[1])
+	c.Condition, c.Transaction = log.Condition(n[2]), int(n[3])
+	c.ID = log.Cursor{Generation: n[4], Offset: n[5]}
+	c.TimeMS, c.AheadMS = int64(n[6]), int64(n[7])
+	c.ttlBefore, c.ttlAfter = int64(n[8]), int64(n[9])
+	c.Effect = effect.Effect{Op: effect.Op(n[10]), Args: args.Take(int(n[11]))}
 	for i := range c.Effect.Args {
 		if i == c.Effect.Op.KeyAt() {
 			c.Effect.Args[i] = key
@@ -46,6 +52,9 @@ func (c *Change) Unpack(packed, key []byte, args *slab.Of[[]byte]) (rest []byte)
 		}
 	}
 	c.numberBefore, c.Record = u.text(), u.text()
+	if isSeries {
+		return c.unpackSeries(u)
+	}
 	return u
 }
 
@@ -87,6 +96,20 @@ func (u *unpacker) number() uint64 {
 	}
 	*u = (*u)[size:]
 	return n
+}
+
+// numbers fills a list with numbers. It is much quicker than a call of number for each, and a plan
+// unpacks each save of a series several times. REQUIRES: u has them all.
+func (u *unpacker) numbers(list []uint64) {
+	b, at := *u, 0
+	for i := range list {
+		var n uint64
+		for shift, more := 0, true; more; shift, at = shift+7, at+1 {
+			n, more = n|uint64(b[at]&0x7f)<<(shift&63), b[at] >= 0x80
+		}
+		list[i] = n
+	}
+	*u = b[at:]
 }
 
 // flags reads what packFlags has written.

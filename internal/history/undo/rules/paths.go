@@ -97,10 +97,22 @@ func (m *Memory) diff(id Part, from, to Value, f func(path jsonfield.Path, from,
 }
 
 // steps yields a key's changes as its clients mean them, which is mostly one by one. But many
-// libraries save a hash as "MULTI, DEL h, HSET h ..., EXEC", and that is one step.
+// libraries save a hash as "MULTI, DEL h, HSET h ..., EXEC", and that is one step. A step is
+// valid until the next one.
 func steps(changes []Change) iter.Seq[[]Change] {
 	return func(yield func([]Change) bool) {
 		for len(changes) > 0 {
+			if changes[0].series != nil {
+				r := new(seriesReader)
+				for r.start(&changes[0]); r.read < r.series.count; {
+					if r.next(); !yield(r.save[:]) {
+						return
+					}
+				}
+				changes = changes[1:]
+				continue
+			}
+
 			n, replaces := 1, changes[0].Effect.Op == effect.Del && !changes[0].ByUndo()
 			for replaces && n < len(changes) && changes[n].follows(&changes[n-1]) {
 				n++

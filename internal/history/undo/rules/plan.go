@@ -17,7 +17,7 @@ type Plan struct {
 	Key     []byte
 	Keys    *Keys
 	Memory  *Memory
-	Changes []Change // oldest first, as Keys.Observe has made them
+	Changes []Change // oldest first, as Keys.Observe has made them, or as Expand returns them
 	Bundle  uint64   // for the record: see record.bundle
 	ByField bool     // a save changes only the fields and JSON members that differ; for the policy Merge
 	// Only limits the undo to some paths, none of which lies below another. It needs ByField, and
@@ -25,7 +25,7 @@ type Plan struct {
 	Only []*OnlyPath
 
 	paths  []*pathHistory  // with Only, in place of trials
-	loaded *state.Keyspace // with ByField: has the logged key after the seen changes
+	loaded *state.Keyspace // without trials: has the logged key after the seen changes
 
 	seen  int    // how many of the changes Update has seen
 	now   int64  // when Update last saw a new one
@@ -36,6 +36,7 @@ type Plan struct {
 	lastBatchTo     int       // the last batch has decided those before this index
 	composer        *composer // for the records of those batches
 	notUndonePrefix int       // so many of the oldest changes are not undone on any part
+	lacksLoaded     bool      // see expandAll
 
 	first    *trial             // leaves out all matching changes; nil if none is open
 	verdicts [Policies]*verdict // of the first trial; each is nil until it is needed
@@ -49,19 +50,20 @@ type Plan struct {
 // k.seen counts the changes of earlier calls. k.composer applies the records of this undo's own
 // batches, the last of which has decided k.Changes[k.decidedFrom:k.lastBatchTo].
 func (k *Plan) Update(now int64) (err error) {
+	if k.lacksLoaded {
+		if err := k.reload(); err != nil {
+			return err
+		}
+	}
 	seen := k.seen
 	if len(k.Changes) == seen {
 		return nil
 	}
 	k.seen, k.now = len(k.Changes), now
 	clear(k.verdicts[:])
+	changeList(k.Changes).number(seen)
 	if k.Only != nil {
 		return k.updateOnly(k.Changes[seen:])
-	}
-	if k.ByField {
-		if err := k.noteLoaded(k.Changes[seen:]); err != nil {
-			return err
-		}
 	}
 
 	// Only one undo runs at a time, so later changes bring no records but those of its own batches.
@@ -89,16 +91,23 @@ func (k *Plan) Update(now int64) (err error) {
 // newTrial begins the key's first trial (n is 0) or its second one (n is 1). Its merged key begins
 // as a copy of the former key, in a keyspace that all keys share. Keys.InPlace
 // says that no later trial needs the former key, so the trial changes that key and saves the copy.
-func (k *Plan) newTrial(n int) (*trial, error) {
+func (k *Plan) newTrial(n int) (_ *trial, err error) {
 	t, keys := k.Memory.trials.One(), k.Keys
-	*t = trial{key: k.Key, merged: keys.Former, memory: k.Memory, byField: k.ByField}
+	*t = trial{key: k.Key, plan: k, merged: keys.Former, memory: k.Memory, byField: k.ByField}
+
+	// The first trial leaves with each save what that has loaded. The saves of a series keep nothing,
+	// so a second trial has to follow the logged key again.
+	if k.ByField && (n == 0 || changeList(k.Changes).hasSeries()) {
+		t.loaded = keys.scratch(loadedKeys + n)
+		err = k.copyTexts(t.loaded)
+	}
 	if keys.InPlace {
-		return t, nil
+		return t, err
 	}
 	t.merged = keys.scratch(n)
 
 	// An earlier trial may have left its key there.
-	return t, errors.Join(t.fold(effect.Del), Lookup(keys.Former, k.Key).CopyTo(t.merged))
+	return t, errors.Join(err, t.fold(effect.Del), Lookup(keys.Former, k.Key).CopyTo(t.merged))
 }
 
 // Decide sets the final verdict of a key that no open transaction has changed. A key without
@@ -166,6 +175,8 @@ func (k *Plan) secondTrialStart(waiting int) int {
 // A new plan would do as well, but would run all changes again. A counter that each of 100,000
 // transactions has changed is in every batch. REQUIRES: k.Waiting() > 0.
 func (k *Plan) Continue() {
+	k.expandAll()
+
 	// Each later batch repeats others' increments among this batch's changes, so they are summed.
 	// Only a merge treats them all alike: of "INCR n, bad INCR n, INCR n", Overwrite keeps the first
 	// and discards the last. And with a claimed TTL, the merged key may expire between two of them.
@@ -194,10 +205,32 @@ func (k *Plan) Continue() {
 	}
 }
 
+// expandAll takes all saves out of their series, because the records of the plan's own batches may
+// concern any of them. No index changes. The next Update tells the saves what they have loaded.
+func (k *Plan) expandAll() {
+	if !changeList(k.Changes).hasSeries() {
+		return
+	}
+	k.Changes = takeOutOfSeries(k.Changes, func(int, *Change) bool { return true })
+	changeList(k.Changes).number(0)
+	k.seen, k.first.changes = len(k.Changes), k.Changes
+	k.lacksLoaded = k.ByField
+}
+
+// reload tells the changes that the first trial has run what they have loaded.
+func (k *Plan) reload() error {
+	k.lacksLoaded = false
+	err := k.copyTexts(k.first.loaded)
+	for i := 0; i < k.first.running && err == nil; i++ {
+		err = k.noteLoaded(k.first.loaded, &k.Changes[i])
+	}
+	return err
+}
+
 // undecided returns how many of the key's oldest changes no earlier batch has decided.
 //
 // Those are the waiting changes and the present batch's own. k.decidedFrom is 0 in the first batch.
-func (k *Plan) undecided() int { return cmp.Or(k.decidedFrom, len(k.Changes)) }
+func (k *Plan) undecided() int { return cmp.Or(k.decidedFrom, changeList(k.Changes).len()) }
 
 // ChangesKey reports whether the final verdict changes the key's value or TTL.
 func (k *Plan) ChangesKey() bool {
@@ -232,6 +265,9 @@ func (k *Plan) Release() (err error) {
 	for _, t := range []*trial{k.first, k.second} {
 		if t != nil && t.merged != k.Keys.Former {
 			err = errors.Join(err, t.fold(effect.Del))
+		}
+		if t != nil && t.loaded != nil {
+			err = errors.Join(err, k.fold(t.loaded, effect.Del))
 		}
 	}
 	return err

@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/kevydb/kevy/log"
@@ -29,6 +28,9 @@ type record struct {
 	bundle   uint64
 	oldestMS int64 // the time of the first of the changes
 	taken    []recordEntry
+	// moreTaken has the entries after the first, packed, in a record that is being written. There may
+	// be one for each of 100,000 saves.
+	moreTaken []byte
 	// discarded has what Overwrite has lost. An entry stands for its change and for all later ones
 	// up to the undo, whoever has made them.
 	discarded []recordEntry
@@ -57,20 +59,29 @@ func (v *verdict) record(bundle uint64) record {
 	// also remove the TTL: without the bad HSET, the EXPIRE would have found no key.
 	// So the entry names a, which leaves the bad HSET open for a later merge.
 	staysOpen := v.leavesWorkForMerge()
-	for _, t := range v.tallyByFrame() {
-		c := &v.changes[t.index]
+	for t := range v.allTallies(staysOpen) {
+		c := v.exactly(t.index)
 		switch {
 		case !t.partly && !staysOpen:
 			// An entry without parts takes the whole frame back.
-			r.taken = append(r.taken, recordEntry{id: c.ID})
+			r.take(recordEntry{id: c.ID})
 		case len(t.takenBack) > 0:
-			r.taken = append(r.taken, recordEntry{c.ID, t.takenBack})
+			r.take(recordEntry{c.ID, t.takenBack})
 		default:
 			continue // nothing of the change is taken back
 		}
 		r.oldestMS = Earlier(r.oldestMS, c.TimeMS)
 	}
 	return r
+}
+
+// take adds an entry for a change that the undo takes back.
+func (r *record) take(entry recordEntry) {
+	if len(r.taken) == 0 {
+		r.taken = append(r.taken, recordEntry{entry.id, slices.Clone(entry.parts)})
+	} else {
+		r.moreTaken = packEntries(r.moreTaken, []recordEntry{entry})
+	}
 }
 
 // leavesWorkForMerge reports whether Keep leaves the key with another TTL than the merged key has,
@@ -99,73 +110,6 @@ func (v *verdict) leavesWorkForMerge() bool {
 	return v.newTTL != v.mergedKey().TTL()
 }
 
-// tally says how much of one matching frame a verdict takes back.
-type tally struct {
-	index     int    // of a change with the frame's ID
-	takenBack []Part // the parts on which the verdict takes the frame back
-	partly    bool   // the frame has other parts: they stay in force, or were undone before
-}
-
-// tallyByFrame turns the verdict's outcomes, which are by part, into one tally for each matching
-// frame, oldest first. A record needs that form. Changes with the same ID count as one frame.
-//
-// A tally's takenBack has the parts on which the frame is taken back, and partly says that the
-// frame has other parts too. With Keep, "bad HSET h a 1 b 1, HSET h b 2" gives a and true.
-func (v *verdict) tallyByFrame() []tally {
-	tallies, placeOf := v.memory.tallies.Room(1), map[log.Cursor]int{}
-	tallyOf := func(index int) *tally {
-		c := &v.changes[index]
-		place, known := placeOf[c.ID]
-		if !known {
-			place = len(tallies)
-			placeOf[c.ID] = place
-			tallies = append(tallies, tally{index: index, takenBack: v.memory.parts.Room(1)})
-		}
-		t := &tallies[place]
-		t.partly = t.partly || !c.undone.empty() || !v.kept.partsAt(index).empty()
-		return t
-	}
-
-	for _, p := range v.parts {
-		for _, index := range p.claims {
-			if t := tallyOf(index); v.outcomes[p.number] == takenBack && !v.leavesToCopy(p, index) {
-				t.takenBack = append(t.takenBack, p.Part)
-			} else {
-				t.partly = true
-			}
-		}
-	}
-
-	// Three kinds of this batch's open changes count although they have no claims:
-	//   - One that shares its frame with a claim. "bad SET k v" on a list is a DEL and a SET. If one
-	//     of them is kept, tallyOf marks the frame as partly taken back.
-	//   - The write of a matching undo that has only logged its record. It gets a tally without parts,
-	//     which takes it back as a whole.
-	//   - In a merge by field, a save that has changed nothing after one that has. It has carried the
-	//     damage, so a later plain undo must not repeat it.
-	takesSaves := v.byField && v.merges && len(tallies) > 0
-	for i := v.kept.waiting; i < cmp.Or(v.kept.decidedFrom, len(v.changes)); i++ {
-		c := &v.changes[i]
-		if !c.IsOpen() {
-			continue
-		}
-		needsNoClaim := c.ByUndo() || (takesSaves && c.isSave())
-		if _, known := placeOf[c.ID]; known || (needsNoClaim && !v.kept.partsAt(i).all) {
-			tallyOf(i)
-		}
-	}
-	slices.SortFunc(tallies, func(a, b tally) int { return cmp.Compare(a.index, b.index) })
-	return tallies
-}
-
-// leavesToCopy reports whether a merge leaves a part to the value of a full copy, or to a later
-// write. The copy's claim then stays open, so that Overwrite can still bring back the value that
-// Redis has lost. If the time of Redis's dump is unknown, that is every value which it set back.
-func (v *verdict) leavesToCopy(p *partHistory, index int) bool {
-	c := &v.changes[index]
-	return v.merges && c.Copied && index < v.wipedAt(p)
-}
-
 // isOfPaths reports whether an undo of single paths has left the record. It names only the parts
 // that it has repaired, and no change.
 func (r *record) isOfPaths() bool { return len(r.repaired) > 0 && len(r.taken)+len(r.discarded) == 0 }
@@ -175,7 +119,7 @@ func (r *record) isOfPaths() bool { return len(r.repaired) > 0 && len(r.taken)+l
 //
 // Later undos assume just that of an undo without a record. So "bad SET k 1, undo" needs none.
 func (r *record) isImplied(last *Change) bool {
-	onlyLast := len(r.taken) == 1 && r.taken[0].id == last.ID && r.taken[0].parts == nil
+	onlyLast := len(r.taken) == 1 && r.moreTaken == nil && r.taken[0].id == last.ID && r.taken[0].parts == nil
 	return onlyLast && r.bundle == 0 && len(r.discarded)+len(r.repaired) == 0 && !last.Swapped
 }
 
@@ -193,7 +137,7 @@ func (r *record) pieces(m *Memory) [][]byte {
 	if r.byField {
 		b, mark = packParts(b, r.repaired), firstPieceByField
 	}
-	b = packEntries(packEntries(b, r.discarded), r.taken)
+	b = append(packEntries(packEntries(b, r.discarded), r.taken), r.moreTaken...)
 
 	pieces := m.Args.Room(1)
 	for piece := range slices.Chunk(b, log.MaxUndo-1) {
@@ -267,6 +211,16 @@ func recordOf(writes []Change, last *Change) (r record, ok bool) {
 		}
 	}
 	return r, u != nil
+}
+
+// discardsChanges reports whether a piece is the first of a record that has discarded changes.
+func discardsChanges(piece []byte) bool {
+	if len(piece) == 0 || piece[0] == nextPiece {
+		return false
+	}
+	u := unpacker(piece[1:])
+	u.number() // the bundle
+	return u.number() > 0
 }
 
 // BundleOf returns the number of the bundle in which an earlier undo has written a frame, or 0 if

@@ -76,21 +76,27 @@ func TestEndsOfTraffic(t *testing.T) {
 	}
 }
 
+// condenseAll returns the changes with all neighbours joined that Condense can join.
+func condenseAll(all []Change, byField bool) (changes []Change) {
+	hadTTL := false
+	for i, c := range all {
+		hadTTL = hadTTL || c.FoundTTL()
+		if i > 0 {
+			if both, ok := Condense(&changes[len(changes)-1], &c, hadTTL, byField); ok {
+				changes, c = changes[:len(changes)-1], both
+			}
+		}
+		changes = append(changes, c)
+	}
+	return changes
+}
+
 // TestCondense: an undo gives the same string if writes that follow each other become one.
 func TestCondense(t *testing.T) {
 	plain, w := newWorld(t), newWorld(t)
 	length := 0
-	w.condense = func(k *Plan) (changes []Change) {
-		hadTTL := false
-		for i, c := range k.Changes {
-			hadTTL = hadTTL || c.FoundTTL()
-			if i > 0 {
-				if both, ok := Condense(&changes[len(changes)-1], &c, hadTTL, false); ok {
-					changes, c = changes[:len(changes)-1], both
-				}
-			}
-			changes = append(changes, c)
-		}
+	w.condense = func(k *Plan) []Change {
+		changes := condenseAll(k.Changes, false)
 		length = len(changes)
 		return changes
 	}

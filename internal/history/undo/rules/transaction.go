@@ -92,6 +92,9 @@ type claim struct {
 	index int // of the change
 }
 
+// change returns the change that makes the claim, or the one that stands for its series.
+func (c claim) change() *Change { return changeList(c.plan.Changes).at(c.index) }
+
 // claims yields the claims of the key's first trial that its batch decides, part by part and oldest
 // first. It leaves out the claims of the waiting changes and of the decided ones.
 func (k *Plan) claims(yield func(claim) bool) {
@@ -113,7 +116,7 @@ func (k *Plan) claims(yield func(claim) bool) {
 // transactionAt returns the transaction of the key's change with an index. It returns nil if the
 // change is a single command, or is not open.
 func (k *Plan) transactionAt(index int) *Transaction {
-	c := &k.Changes[index]
+	c := changeList(k.Changes).at(index)
 	if c.Transaction == 0 || !c.IsOpen() {
 		return nil
 	}
@@ -217,7 +220,7 @@ func (b *Batch) raiseBarrier(c claim, policy Policy) {
 
 	// A RENAME fits only the whole key that it has found. After "ZADD z 1 a, bad DEL z", a staying
 	// "bad RENAME text z" can't be repeated without the DEL, although the two claim different parts.
-	if c.plan.Changes[c.index].movesKey() && b.keyBarriers[policy][c.plan] < c.index {
+	if c.change().movesKey() && b.keyBarriers[policy][c.plan] < c.index {
 		b.keyBarriers[policy][c.plan] = c.index
 		for p := range v.claimedParts {
 			b.barriers[policy][p] = max(b.barriers[policy][p], c.index)
@@ -231,7 +234,7 @@ func (b *Batch) raiseBarrier(c claim, policy Policy) {
 		// undo see another former value, and judge the transaction differently.
 		// v.blocks rules out a wipe that is a repair, such as a SET of b to its former value.
 		barrier = wipedAt
-	case v.merges && !b.unmergeable[c.plan] && !c.plan.Changes[c.index].replaces():
+	case v.merges && !b.unmergeable[c.plan] && !c.change().replaces():
 		return // an increment or a push can be repeated on any value
 	case v.merges && !b.unmergeable[c.plan] && c.part.members.knows(c.index):
 		return // so can a save of some members. The second trial finds the claims that it overwrites

@@ -12,8 +12,12 @@ import (
 type trial struct {
 	key     []byte
 	merged  *state.Keyspace // has the merged key; but see list
-	changes []Change
-	running int // the index of the change that is being run; after a run, len(changes)
+	changes changeList
+	running int           // the index of the change that is being run; after a run, changes.len()
+	current *Change       // that change
+	reader  *seriesReader // see exactly
+	plan    *Plan
+	loaded  *state.Keyspace // if set, the trial follows the logged key there: see Plan.noteLoaded
 	kept    keptChanges
 	memory  *Memory
 	journal *[]effect.Effect // if set, it gets each effect on the merged key: see Rewrite
@@ -37,6 +41,7 @@ type trialNotes struct {
 	// A deletion finds the parts in written, and unless allClaimed those of the merged key.
 	allClaimed bool // a matching deletion has claimed all parts that the merged key had then
 	written    []Part
+	isWritten  map[Part]bool // the parts in written that saves of a series have put there
 
 	displaced map[Part]displaced // the parts whose last change was a write with NX
 	list      *listMerge         // if set, it has the elements of the merged list
@@ -54,7 +59,7 @@ const (
 
 // fateOn returns the fate of the running change on a part.
 func (t *trial) fateOn(id Part) fate {
-	switch c := &t.changes[t.running]; {
+	switch c := t.current; {
 	case c.undone.has(id):
 		return skipped
 	case c.Role == Matching && !t.kept.partsAt(t.running).has(id):
@@ -68,7 +73,7 @@ func (t *trial) fateOn(id Part) fate {
 //
 // If an earlier undo took back "bad HSET h a 1 b 1" only on a, it is claimed and not uniform.
 func (t *trial) mainFate() (f fate, uniform bool) {
-	c := &t.changes[t.running]
+	c := t.current
 	if c.undone.all {
 		return skipped, true
 	}
@@ -82,15 +87,20 @@ func (t *trial) mainFate() (f fate, uniform bool) {
 
 // run runs the changes that are new since the last call. changes has all changes of the key.
 func (t *trial) run(changes []Change) error {
-	for t.changes = changes; t.running < len(changes); t.running++ {
-		c := &changes[t.running]
+	for t.changes = changes; t.running < t.changes.len(); {
+		c := t.changes.at(t.running)
 		if c.skipTo > 0 {
 			// All changes from here to before skipTo are undone increments. Running them one by one
 			// would only set these two flags.
 			t.diverged, t.valueDiverged = true, true
-			t.running = c.skipTo - 1
-		} else if err := t.runChange(c); err != nil {
-			return err
+			t.running = c.skipTo
+			continue
+		}
+		for t.current = range c.each {
+			if err := t.runChange(t.current); err != nil {
+				return err
+			}
+			t.running++
 		}
 	}
 	return nil
@@ -99,6 +109,12 @@ func (t *trial) run(changes []Change) error {
 // runChange runs one change. On each part, the change is applied to the merged key or left out, as
 // its fate says.
 func (t *trial) runChange(c *Change) error {
+	if t.loaded != nil {
+		if err := t.plan.noteLoaded(t.loaded, c); err != nil {
+			return err
+		}
+	}
+
 	// Up to the first change that is left out, the merged key is the logged one.
 	f, uniform := t.mainFate()
 	if !t.diverged && uniform && f == repeated {
@@ -152,7 +168,7 @@ func (t *trial) runChange(c *Change) error {
 // That index is 0 until a change sets a TTL, so the change there may be no setter. An undo's own
 // write counts as undone too, but the TTL that it has restored is a good one.
 func (t *trial) loggedTTLIsUndone() bool {
-	setter := &t.changes[t.loggedTTLSetAt]
+	setter := t.changes.at(t.loggedTTLSetAt)
 	return setter.undone.has(TTLPart) && setter.setsTTL() && !setter.ByUndo()
 }
 
@@ -206,11 +222,11 @@ func (t *trial) runOnValue(c *Change) (err error) {
 		switch t.fateOn(id) {
 		case repeated:
 			if t.allClaimed {
-				t.written = append(t.written, id)
+				t.noteWritten(id)
 			}
 			err = cmp.Or(err, t.repeat(c, id, text))
 		case claimed:
-			t.written = append(t.written, id)
+			t.noteWritten(id)
 			t.claim(id, t.running)
 			t.leaveOut(c)
 		case skipped:
@@ -218,6 +234,21 @@ func (t *trial) runOnValue(c *Change) (err error) {
 		}
 	})
 	return err
+}
+
+// noteWritten adds a part to t.written. The saves of a series write the same parts again and again,
+// and add each only once.
+func (t *trial) noteWritten(id Part) {
+	if t.current.inSeries {
+		if t.isWritten[id] {
+			return
+		}
+		if t.isWritten == nil {
+			t.isWritten = map[Part]bool{}
+		}
+		t.isWritten[id] = true
+	}
+	t.written = append(t.written, id)
 }
 
 // runOnTTL runs what a change other than a DEL does to the key's TTL.

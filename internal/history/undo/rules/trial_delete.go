@@ -17,7 +17,7 @@ func (t *trial) runDeletion(c *Change) error {
 	case f == skipped: // the DEL is undone on all parts, so this fate is always uniform
 		// Ten seconds after "bad EXPIRE k 10, PERSIST k", an undo of the PERSIST deletes k. That DEL is
 		// an expiry by the bad TTL. So the EXPIRE claims the parts, and its own undo brings them back.
-		if at, ok := t.lastTTLClaim(); ok && c.ByUndo() && Passed(t.changes[at].ttlAfter, c.ttlTime()) {
+		if at, ok := t.lastTTLClaim(); ok && c.ByUndo() && Passed(t.exactly(at).ttlAfter, c.ttlTime()) {
 			t.claimRest(at, partSet{})
 		}
 		t.leaveOut(c)
@@ -27,7 +27,8 @@ func (t *trial) runDeletion(c *Change) error {
 	parts := t.partsDeletedBy(c)
 	if uniform {
 		// This bad DEL claims all parts, so the next one finds only those that are written from now on.
-		t.allClaimed, t.written = true, nil
+		t.allClaimed = true
+		t.written, t.isWritten = nil, nil
 	}
 
 	for _, id := range parts {
@@ -93,7 +94,7 @@ func (t *trial) runExpiry(c *Change) error {
 	}
 
 	// Whose work the expiry is depends on the change that has set the logged TTL.
-	setter := &t.changes[t.loggedTTLSetAt]
+	setter := t.changes.at(t.loggedTTLSetAt)
 	merged, ttl := t.mergedKey(), t.claimedPart(TTLPart)
 	formerHasExpired := ttl != nil && Passed(ttl.former.TTL, c.ttlTime())
 	claimedAt, ttlIsBad := t.lastTTLClaim()

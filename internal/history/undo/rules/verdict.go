@@ -22,7 +22,7 @@ type verdict struct {
 	// What becomes of the changes of others.
 	merges          bool // they are repeated: the key becomes the merged key
 	discards        bool // Overwrite discards some of them
-	discardsAllFrom int  // from this index on it discards them on all parts; or len(changes)
+	discardsAllFrom int  // from this index on it discards them on all parts; or changes.len()
 
 	// What becomes of the matching changes.
 	outcomes      []outcome // by the number of the part
@@ -51,7 +51,7 @@ func (t *trial) judge(policy Policy, found Key, now int64) *verdict {
 	v := t.memory.verdicts.One()
 	*v = verdict{
 		trial: t, found: found, now: now, newType: found.Type(), newTTL: found.TTL(),
-		discardsAllFrom: len(t.changes), outcomes: make([]outcome, len(t.parts)), cause: CauseChanged,
+		discardsAllFrom: t.changes.len(), outcomes: make([]outcome, len(t.parts)), cause: CauseChanged,
 	}
 	if policy != Merge {
 		v.planFormerKey(policy == Overwrite)
@@ -227,7 +227,7 @@ func (v *verdict) hasEscaped(p *partHistory) bool {
 		return false
 	}
 	return slices.ContainsFunc(p.claims, func(index int) bool {
-		c := &v.changes[index]
+		c := v.changes.at(index)
 		// A change that leaves no key, such as "bad DEL k", has written nothing that could escape.
 		return c.exists && !c.movesElement() && !c.movesKey()
 	})

@@ -181,7 +181,7 @@ func (v *verdict) replaceNewKey() {
 // originalKey finds the key that Overwrite brings back, if several keys have had this name one
 // after the other. That is the first key that has lost a part to a matching change. typ is its
 // type, or TypeNone if no claimed part had a value. end is the index of the change with which that
-// key makes way for another one, or len(t.changes).
+// key makes way for another one, or t.changes.len().
 //
 // Overwrite discards all changes from end on, and restores the parts first claimed up to end.
 // After "HSET k a 1, bad DEL k, RPUSH k x, bad LPOP k", typ is hash and end is the DEL. After
@@ -191,28 +191,28 @@ func (t *trial) originalKey() (typ state.Type, end int) {
 
 	// Look at each later creation of the key, and at the change before it, which has removed the key.
 	previous := first
-	for i := first + 1; i < len(t.changes); i++ {
-		switch c := &t.changes[i]; {
+	for i := first + 1; i < t.changes.len(); i++ {
+		switch c := t.changes.at(i); {
 		case c.undone.all:
 			continue // the change counts as never made, so it is no previous change either
 		case !c.createsKey():
 			// The key goes on.
-		case t.changes[previous].IsOpen() && !c.IsOpen():
+		case t.exactly(previous).IsOpen() && !c.IsOpen():
 			return typ, previous // somebody else has created what a matching change had deleted
-		case typeOf(c.Effect.Op) != typ || t.changes[previous].Role == Expiry:
+		case typeOf(c.Effect.Op) != typ || t.changes.at(previous).Role == Expiry:
 			return typ, i // a key of another type, or one after an expiry, is a new key
 		}
 		previous = i
 	}
-	return typ, len(t.changes)
+	return typ, t.changes.len()
 }
 
 // firstLoss returns the type and the index of the oldest claim on a part that had a value. After
 // "bad SET k x, DEL k, SADD k a, bad DEL k", those are the set and the last DEL. If matching
 // changes have only created parts, it returns TypeNone and the oldest claim of all, or
-// len(t.changes) without any. Claims on the TTL don't count.
+// t.changes.len() without any. Claims on the TTL don't count.
 func (t *trial) firstLoss() (typ state.Type, first int) {
-	first = len(t.changes)
+	first = t.changes.len()
 	for p := range t.claimedValueParts {
 		noLossYet := typ == state.TypeNone
 		if p.former.Exists && (noLossYet || p.claims[0] < first) {

@@ -32,12 +32,13 @@ type world struct {
 	undos   int
 	named   bool // a named client has written
 
-	byField    bool                 // of the running undo
-	only       []*OnlyPath          // of the running undo
-	repairable int                  // the keys that the last undo has left to one by field
-	batchSize  int                  // if not 0, the most transactions in a batch
-	continues  bool                 // plans continue from batch to batch
-	condense   func(*Plan) []Change // if set, it replaces the changes of a new plan
+	byField     bool                 // of the running undo
+	only        []*OnlyPath          // of the running undo
+	repairable  int                  // the keys that the last undo has left to one by field
+	batchSize   int                  // if not 0, the most transactions in a batch
+	continues   bool                 // plans continue from batch to batch
+	showsValues bool                 // all reports do
+	condense    func(*Plan) []Change // if set, it replaces the changes of a new plan
 }
 
 // origin says where a frame comes from.
@@ -89,17 +90,18 @@ func (w *world) run(steps string) (result string) {
 	for step := range strings.SplitSeq(steps, ";") {
 		line, want, checked := strings.Cut(strings.Join(strings.Fields(step), " "), " = ")
 		word, rest, _ := strings.Cut(line, " ")
+		values := w.showsValues || strings.Contains(want, "{")
 		switch policy := slices.Index([]string{"keep", "merge", "overwrite"}, word); {
 		case word == "":
 			continue
 		case word == "fields":
 			w.byField = true
-			result = w.undo(Merge, strings.Fields(cmp.Or(rest, "bad")), strings.Contains(want, "{"))
+			result = w.undo(Merge, strings.Fields(cmp.Or(rest, "bad")), values)
 			w.byField = false
 		case word == "only":
-			result = w.undoOnly(strings.Fields(rest), strings.Contains(want, "{"))
+			result = w.undoOnly(strings.Fields(rest), values)
 		case policy >= 0:
-			result = w.undo(Policy(policy), strings.Fields(cmp.Or(rest, "bad")), strings.Contains(want, "{"))
+			result = w.undo(Policy(policy), strings.Fields(cmp.Or(rest, "bad")), values)
 		case word == "at":
 			w.now, _ = strconv.ParseInt(rest, 10, 64)
 			w.expire()

@@ -77,8 +77,8 @@ func (w *world) newUndo(policy Policy, clients ...string) *testUndo {
 	return &testUndo{world: w, policy: policy, clients: clients, plans: map[string]*Plan{}, read: map[string]int{}}
 }
 
-// update returns the plan of a key, which is up to date.
-func (u *testUndo) update(key string) *Plan {
+// unpack returns the plan of a key with all its changes, of which it has not run the new ones.
+func (u *testUndo) unpack(key string) *Plan {
 	k := cmp.Or(u.plans[key], &Plan{Key: []byte(key), Keys: &u.keys, Memory: &u.memory, ByField: u.byField})
 	k.Only = u.only
 	for rest := u.changes[key][u.read[key]:]; len(rest) > 0; {
@@ -95,6 +95,12 @@ func (u *testUndo) update(key string) *Plan {
 	if u.condense != nil && u.read[key] == 0 {
 		k.Changes = u.condense(k)
 	}
+	return k
+}
+
+// update returns the plan of a key, which is up to date.
+func (u *testUndo) update(key string) *Plan {
+	k := u.unpack(key)
 	if u.read[key] == 0 && !u.byField && u.policy != Overwrite && MayCarryDamage(k.Changes) {
 		u.probe(k)
 	}
