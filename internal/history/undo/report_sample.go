@@ -45,9 +45,24 @@ func Spread(parts []Part, limit int) []Part {
 	return chosen
 }
 
+// compareParts is a total order, so that a result does not depend on how its parts were collected.
+// A key whose type has changed has two parts with one name. The missing value comes first.
 func compareParts(a, b Part) int {
 	return cmp.Or(a.DB-b.DB, strings.Compare(a.Key, b.Key), strings.Compare(a.Kind, b.Kind),
-		strings.Compare(a.Name, b.Name), strings.Compare(a.Path, b.Path))
+		strings.Compare(a.Name, b.Name), strings.Compare(a.Path, b.Path),
+		compareValues(a.Found, b.Found), compareValues(a.Former, b.Former), cmp.Compare(a.Cause, b.Cause))
+}
+
+func compareValues(a, b *string) int {
+	switch {
+	case a == b:
+		return 0
+	case a == nil:
+		return -1
+	case b == nil:
+		return 1
+	}
+	return strings.Compare(*a, *b)
 }
 
 // sample keeps the first parts in the order of database, key and name.
