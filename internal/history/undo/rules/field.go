@@ -35,7 +35,7 @@ func (k *Plan) noteLoaded(loaded *state.Keyspace, c *Change) (err error) {
 		}
 		return err
 	case c.isSave():
-		c.loaded = append(k.Memory.values.Room(1), Lookup(loaded, k.Key).read(Part{Type: state.TypeString}))
+		c.loaded = append(k.Memory.values.Room(1), k.Memory.saves.readString(Lookup(loaded, k.Key)))
 	}
 	return foldTexts(loaded, &c.Effect)
 }
@@ -130,11 +130,11 @@ func (t *trial) repeatSave(c *Change, id Part, loaded Value, text []byte) (done 
 	}
 
 	m := t.memory
-	m.json.Reset()
-	before, after := m.json.Object(loaded.Text), m.json.Object(string(text))
+	before, after := m.saves.parse(loaded.Text, text)
 	if before == nil || after == nil {
 		return false, nil
 	}
+	m.json.Reset()
 	onto := m.json.Object(base.Text)
 	if onto == nil {
 		// The part is one value. A client that has only spelled it differently has not changed it.

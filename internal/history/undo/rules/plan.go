@@ -291,6 +291,7 @@ type Memory struct {
 	values    slab.Of[Value]
 	folding   [][]byte // see argsOn
 	json      jsonfield.Parser
+	saves     saveParser
 	text      []byte // the result of the last rebase
 }
 
