@@ -99,7 +99,11 @@ func (t *trial) runSave(c *Change, id Part, loaded Value, text []byte) (done boo
 			t.claimMembers(id, loaded.Text, string(text))
 		}
 	case skipped:
-		// The repair of another client's damage has saved this damage again.
+		// An undo of another client's save has written the bad value again, as any save would:
+		//
+		//	p SET k {"price":450,"stock":0}
+		//	bad SET k {"price":0,"stock":0}
+		//	undo of p by field, which writes {"price":0,"stock":10}
 		if p := t.claimedPart(id); p != nil && c.repairs {
 			p.carriedAt, t.repeatsSave = t.running, true
 		}
@@ -112,17 +116,33 @@ func (t *trial) repeatSave(c *Change, id Part, loaded Value, text []byte) (done 
 	base := t.mergedKey().read(id).liveAt(c.ttlTime())
 	switch {
 	case !loaded.Exists || (base == loaded && t.claimedPart(id) == nil):
-		return false, nil // the client has loaded no damage
+		// The client has loaded no damage, as in "bad SET k 0, DEL k, SET k 5".
+		return false, nil
 	case !base.Exists && (id.Type == state.TypeString || jsonfield.MayBeObject(text)):
-		// A matching change has created the object, or has kept it alive. It stays whole.
+		// A matching change has created the object, or has kept it alive. It stays whole:
+		//
+		//	DEL k
+		//	bad SET k {"item":"tea","paid":0}
+		//	SET k {"item":"tea","paid":1}       would give only {"paid":1}
 		return false, nil
 	case c.repairsPaths && base.Exists && base.Text == string(text):
-		return true, nil // an undo of single paths has done this part's work
+		// An undo of single paths has done this part's work, and overwrites nothing:
+		//
+		//	SET k {"price":450}
+		//	bad SET k {"price":0}
+		//	undo of .price, which writes {"price":450}
+		return true, nil
 	case loaded.is(text):
+		// The last save of "HSET h price 450, bad HSET h price 0, HSET h price 0 stock 9" only carries
+		// the price, so the merged one stays 450.
 		t.noteCarried(t.historyOf(id), base != loaded)
 		return true, nil
 	case loaded.Text == string(text) && base.Exists:
-		// HSETEX saves the same text, and changes only the field's TTL.
+		// The save has the same text, and changes only the field's TTL:
+		//
+		//	HSET h price 450
+		//	bad HSETEX h EX 60 FIELDS 1 price 0
+		//	HSET h price 0                      gives 450 without a TTL
 		t.noteCarried(t.touchMembers(id, c), base.Text != loaded.Text)
 		return true, t.setPart(id, []byte(base.Text), state.NoDeadline)
 	case !jsonfield.MayBeObject(text):
@@ -137,7 +157,11 @@ func (t *trial) repeatSave(c *Change, id Part, loaded Value, text []byte) (done 
 	m.json.Reset()
 	onto := m.json.Object(base.Text)
 	if onto == nil {
-		// The part is one value. A client that has only spelled it differently has not changed it.
+		// The part is one value. A client that has only spelled it differently has not changed it:
+		//
+		//	SET k sold-out
+		//	bad SET k {"a":1,"b":2}
+		//	SET k {"b":2,"a":1}                 leaves the merged sold-out
 		same := jsonfield.Equal(before, after)
 		if same {
 			t.historyOf(id).carriedAt = t.running
@@ -236,9 +260,9 @@ func (t *trial) noteCarried(p *partHistory, carries bool) {
 // It returns the part's history.
 func (t *trial) touchMembers(id Part, c *Change) *partHistory {
 	p := t.historyOf(id)
-	replacedAt, obstacle := p.replacedAt, p.obstacle
-	t.touch(id, c)
-	p.replacedAt, p.obstacle = replacedAt, obstacle
+	if len(p.claims) > 0 {
+		p.raiseTouch(c, c.replaces())
+	}
 	delete(t.displaced, id) // a write with NX that a save follows has begun no counter
 	return p
 }

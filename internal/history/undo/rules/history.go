@@ -119,7 +119,12 @@ func (t *trial) touch(id Part, c *Change) {
 		// After SET n 5, an earlier overflow of n no longer matters.
 		p.replacedAt, p.obstacle = t.running, ""
 	}
+	p.raiseTouch(c, replaces)
+}
 
+// raiseTouch raises the kind of a claimed part's touch to that of the change c. replaces says that
+// c gives the part the same value whatever it was before.
+func (p *partHistory) raiseTouch(c *Change, replaces bool) {
 	// After a bad transfer of 50 from a to b, a lone "SET b 100" may be a repair. "DECRBY b 50" is
 	// none: it spends the bad amount. So may "MULTI, SET b 100, SET c 150, EXEC", which passes the 50
 	// on to c. Giving them back to a as well would double them, so that SET counts as built on.
