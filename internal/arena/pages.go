@@ -2,6 +2,8 @@ package arena
 
 import (
 	"math/bits"
+	"sync/atomic"
+	"time"
 	"unsafe"
 )
 
@@ -246,5 +248,20 @@ func (a *Arena) unmapAll() {
 		unmap() // its first change may have been refused, and a series of refusals must not pile up chunks
 		return
 	}
-	go unmap()
+	unmapping.Add(1)
+	go func() {
+		defer unmapping.Add(-1)
+		unmap()
+	}()
+}
+
+// unmapping counts the retired arenas whose memory is on its way back to the system.
+var unmapping atomic.Int64
+
+// AwaitRetired returns when the system has got back the memory of retired arenas, except of those
+// that are pinned. It waits for about a second at most, because others may keep retiring arenas.
+func AwaitRetired() {
+	for i := 0; i < 1000 && unmapping.Load() > 0; i++ {
+		time.Sleep(time.Millisecond)
+	}
 }

@@ -6,6 +6,7 @@
 //	ascii       the letter case of keywords
 //	background  runs long work at a lower priority than clients
 //	cadence     makes periodic checks share their wake-ups
+//	cgroup      finds the control groups of this process, and reads their limits
 //	dataformat  the table of the features that each data format adds
 //	decimal     parses and formats integers and most scores, faster than strconv
 //	goroutine   tells goroutines apart, and keeps a value for each

@@ -40,9 +40,13 @@ func planPrefixDigest(c *Ctx) {
 		keys += n
 		digest += d
 	}
-	c.W.Array(2)
-	c.W.Int(int64(keys))
-	c.W.BulkString(FormatDigest(digest))
+	replyDigest(c.W, keys, digest)
+}
+
+func replyDigest(w *resp.Writer, keys int, digest uint64) {
+	w.Array(2)
+	w.Int(int64(keys))
+	w.BulkString(FormatDigest(digest))
 }
 
 // FormatDigest formats a sum of shards' digests as PREFIX.DIGEST shows it.

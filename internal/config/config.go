@@ -66,6 +66,7 @@ type Config struct {
 	StopWrites       bool          // stop-writes-on-bgsave-error
 
 	MaxMemory       int64
+	MemoryLimit     int64
 	MaxMemoryPolicy string
 
 	ShutdownTimeout int64 // seconds

@@ -293,6 +293,12 @@ func storageKeys() []Key {
 			Apply: ToMaxMemory, field: func(c *Config) any { return &c.MaxMemory },
 		},
 		{
+			Name: "memory-limit", Kind: Size, Default: "0",
+			Help: "memory that the process may use in all, if that is less than its container or machine shows, as under " +
+				"the limit of a pod; 0: as shown",
+			Apply: OnUse, field: func(c *Config) any { return &c.MemoryLimit },
+		},
+		{
 			Name: "maxmemory-policy", Kind: Enum, Default: "noeviction",
 			Enum: []string{
 				"volatile-lru", "volatile-lfu", "volatile-random", "volatile-ttl",

@@ -33,6 +33,14 @@ func (b *Built) Release() {
 // Seed returns the hash seed of the keyspaces.
 func (b *Built) Seed() uint64 { return b.seed }
 
+// Len returns the number of keys in all databases.
+func (b *Built) Len() (n int64) {
+	for _, ks := range b.keyspaces() {
+		n += int64(ks.Len())
+	}
+	return n
+}
+
 // HasKeys reports whether a database, or with AllDatabases any of them, has a key with the prefix.
 func (b *Built) HasKeys(db int, prefix []byte) (found bool) {
 	for n, ks := range b.keyspaces() {
@@ -183,10 +191,12 @@ func (h *History) executeOnly(pl *Plan, prefix []byte, keep func(key []byte) boo
 	regions, reused := make([]region, h.Shards()), make([][]reusedKey, h.Shards())
 	err := h.parallel(func(i int) (err error) {
 		ks := keyspaces.New(b.seed)
-		b.Shards[i] = ks
+		if b.Shards[i] = ks; !h.touches(i) {
+			return nil
+		}
 		ks.BeginBulk()
 		f := folder{h: h, ks: ks, prefix: prefix, t: tick{m: m}}
-		if keep != nil || h.slots != nil {
+		if keep != nil || !h.hasAllKeys() {
 			f.only = func(e *effect.Effect) bool { return h.keeps(e) && (keep == nil || e.Restrict(keep)) }
 		}
 		defer f.t.end()
@@ -198,7 +208,9 @@ func (h *History) executeOnly(pl *Plan, prefix []byte, keep func(key []byte) boo
 			// If few frames follow, folding them one by one is cheaper than sorting all keys at the
 			// end.
 			if pl.Shards[i].Frames < uint64(ks.Len())/8 {
-				ks.EndBulk()
+				if err := h.endBulk(ks); err != nil {
+					return err
+				}
 			}
 		}
 
@@ -214,8 +226,7 @@ func (h *History) executeOnly(pl *Plan, prefix []byte, keep func(key []byte) boo
 		if err != nil {
 			return fmt.Errorf("shard %d: %w", i, err)
 		}
-		ks.EndBulk()
-		return nil
+		return h.endBulk(ks)
 	})
 	if err == nil {
 		err = h.keepReused(b, slices.Concat(reused...), m)

@@ -7,7 +7,6 @@ import (
 
 	"github.com/google/btree"
 
-	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/engine/keyspaces"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -45,7 +44,7 @@ func (h *History) BuildBoth(from, to Point, db int, prefix []byte, count int, m 
 	}
 	for ; most <= mostCandidates; most *= 16 {
 		c := newCandidates(prefix, most, count == 0)
-		c.slots = h.slots
+		c.has = h.hasKey
 		if h.findCandidates(c, plans, db) != nil {
 			break // a complete build gets past a damaged snapshot set, or says what is wrong
 		}
@@ -93,7 +92,7 @@ func DiffIn(db int, a, b *Built, prefix []byte) []Change {
 // candidates are the first keys with a prefix that may differ between two points.
 type candidates struct {
 	prefix  []byte
-	slots   *slot.Set // of the keys; nil: any
+	has     func(key []byte) bool // see History.hasKey
 	most    int
 	needAll bool // the candidates are of no use if one is dropped
 	keys    *btree.BTreeG[string]
@@ -109,7 +108,7 @@ func newCandidates(prefix []byte, most int, needAll bool) *candidates {
 // add adds a key if it has the prefix, and drops the greatest key if there are too many.
 func (c *candidates) add(key []byte) {
 	switch {
-	case !bytes.HasPrefix(key, c.prefix), c.slots != nil && !c.slots.HasKey(key):
+	case !bytes.HasPrefix(key, c.prefix), !c.has(key):
 	case c.beyond(key):
 		c.dropped = true
 	default:

@@ -11,6 +11,7 @@
 //	past         answers the PAST commands from the history of a running store
 //	activity     says what has happened, with the unusual first
 //	undo         takes back some changes and keeps all others
+//	pass         divides a job that does not fit the memory into passes
 //	named        reads fields and members by their names, whatever the key's type
 //	predecessor  finds the past of a slot in the groups that had the slot before
 //	remotedir    reads the log and the snapshots of a node of another group
@@ -131,6 +132,7 @@
 //	mixed.go                a directory that may have frames of two histories
 //	rebuilt.go              a directory that has lost its MANIFEST
 //	slots.go                markers, and the history of some slots
+//	memory.go               the memory of a job, and the history of one of its passes
 //	meter.go                how far an operation is
 //	restore.go, restore_cluster.go, copy.go, list.go, dump.go, verify.go, diff.go, differences.go
 //	                        the tools

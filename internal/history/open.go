@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/kevydb/kevy/internal/base/slot"
+	"github.com/kevydb/kevy/internal/history/pass"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
@@ -85,13 +86,14 @@ type History struct {
 	byRange bool            // see BuildRange
 	ctx     context.Context // ends what the history is doing; nil unless it is from Live, Reach or Within
 
-	archived  bool      // the directory is a history of an archive, whose sets have no anchors
-	partial   bool      // see IsPartial
-	bounded   bool      // it is an excerpt that may end before the archive does
-	quick     bool      // points are found from a few frames, so damage shows only where frames are needed
-	unpinned  bool      // see Unpinned
-	shortened bool      // see Until
-	slots     *slot.Set // see OnlySlots; nil: all keys
+	archived  bool        // the directory is a history of an archive, whose sets have no anchors
+	partial   bool        // see IsPartial
+	bounded   bool        // it is an excerpt that may end before the archive does
+	quick     bool        // points are found from a few frames, so damage shows only where frames are needed
+	unpinned  bool        // see Unpinned
+	shortened bool        // see Until
+	slots     *slot.Set   // see OnlySlots; nil: all keys
+	keys      *pass.Range // see OnlyRange; nil: all keys
 
 	doubtful   bool         // Source.Doubtful
 	joints     []log.Cursor // Source.Joints

@@ -108,7 +108,7 @@ func (a *Amounts) build(f *log.Frame) (err error) {
 
 	prefix := a.key[:strings.IndexAny(string(a.key)+"*", `*?[\`)]
 	wanted := Wanted{Prefixes: [][]byte{prefix}}
-	a.keys, err = h.BuildShard(a.shard, group, wanted, a.restrict, func(_, _ int64) error { return nil })
+	a.keys, err = h.BuildShard(a.shard, group, wanted, a.restrict, func(int64) {})
 	if err != nil || group == f.Cursor {
 		return err
 	}

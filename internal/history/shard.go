@@ -24,21 +24,18 @@ type Wanted struct {
 }
 
 // BuildShard builds one shard as it was at a cursor. only reduces an effect to the wanted keys,
-// and reports whether to fold it. progress is called now and
-// then with the number of effects since the last call, and with the memory of the keys so far. Its
-// error ends the build. The caller releases the result.
+// and reports whether to fold it. progress is called now and then with the number of effects since
+// the last call. The caller releases the result.
 //
 // REQUIRES: h is live, or a result of Within.
 func (h *History) BuildShard(
-	shard int, at log.Cursor, wanted Wanted, only func(*effect.Effect) bool,
-	progress func(effects, bytes int64) error,
+	shard int, at log.Cursor, wanted Wanted, only func(*effect.Effect) bool, progress func(effects int64),
 ) (*keyspaces.Shard, error) {
 	return h.fromBase(shard, at, func(b *base, s *ShardPlan, ks *keyspaces.Shard) (err error) {
-		var refused error
 		f := folder{h: h, ks: ks, only: only}
 		f.check = func() error {
-			refused = cmp.Or(context.Cause(h.ctx), progress(checkEvery, usedBytes(ks)))
-			return refused
+			progress(checkEvery)
+			return context.Cause(h.ctx)
 		}
 
 		ks.BeginBulk()
@@ -51,10 +48,9 @@ func (h *History) BuildShard(
 			err = h.foldQuery(shard, s, wanted, &f)
 		}
 		if err != nil {
-			return cmp.Or(refused, err)
+			return cmp.Or(context.Cause(h.ctx), err)
 		}
-		ks.EndBulk()
-		return f.check()
+		return cmp.Or(h.endBulk(ks), f.check())
 	})
 }
 
@@ -137,7 +133,7 @@ func (h *History) BuildShardKeys(shard int, at log.Cursor, dbs []int, keys [][]b
 			one.In(db).AscendFrom(nil, func(entry state.Entry) bool {
 				one.In(db).Rebuild(entry, func(e effect.Effect) {
 					if e.DB = uint16(db); err == nil {
-						err = ks.Fold(&e)
+						err = h.foldWithin(ks, &e)
 					}
 				})
 				return err == nil

@@ -19,12 +19,18 @@ func (h *History) OnlySlots(slots slot.Set) *History {
 	return &some
 }
 
-// hasKey reports whether a key is in the slots of the history.
-func (h *History) hasKey(key []byte) bool { return h.slots == nil || h.slots.HasKey(key) }
+// hasKey reports whether a key is in the slots and the range of the history.
+func (h *History) hasKey(key []byte) bool {
+	return (h.slots == nil || h.slots.HasKey(key)) && h.keys.Has(key)
+}
 
-// keeps removes the keys of other slots from an effect, and reports whether anything is left.
+// hasAllKeys reports whether hasKey is always true.
+func (h *History) hasAllKeys() bool { return h.slots == nil && h.keys == nil }
+
+// keeps removes the keys that the history lacks from an effect, and reports whether anything is
+// left.
 func (h *History) keeps(e *effect.Effect) bool {
-	return h.slots == nil || e.Op != effect.Marker && e.Restrict(h.slots.HasKey)
+	return h.hasAllKeys() || (e.Op != effect.Marker && e.Restrict(h.hasKey))
 }
 
 // MarkerAt returns the newest marker at a point, or nil if the store was in no cluster then.

@@ -11,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/history/past"
 	"github.com/kevydb/kevy/internal/history/source"
+	"github.com/kevydb/kevy/internal/spare"
 )
 
 func registerPast(r registry) {
@@ -31,6 +32,11 @@ func registerPast(r registry) {
 func (srv *Server) past() *past.Past {
 	open := func(ctx context.Context, seed uint64) (src history.Source, done func(), err error) {
 		cfg, group := srv.config(), ""
+		if cfg.ArchiveURL != "" {
+			if err := spare.Of(ctx).GoFar(); err != nil {
+				return src, nil, err
+			}
+		}
 		if cfg.ClusterEnabled && cfg.InGroup() {
 			group = cfg.ClusterGroup
 		}
@@ -99,7 +105,7 @@ func (s *session) askPast(args [][]byte, parse questionParser) {
 	}
 
 	s.startJob(jobWaits, func(j *job) {
-		err := s.srv.questions.Run(j.ctx, func(ctx context.Context) error {
+		err := s.srv.jobMemory.Run(j.ctx, spare.Query, func(ctx context.Context) error {
 			// A question shows only what its user may see, so it is read again for other permissions.
 			changed, err := rights.recheck(j)
 			if changed && err == nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history/past"
+	"github.com/kevydb/kevy/internal/spare"
 )
 
 // pastRestoreCommand is PAST.RESTORE.
@@ -25,7 +26,7 @@ func pastRestoreCommand(s *session, args [][]byte) {
 	s.startJob(jobSeeks, func(j *job) {
 		rights.guard(client.Past, j)
 		var done past.Restored
-		err := s.srv.questions.Run(j.ctx, func(ctx context.Context) (err error) {
+		err := s.srv.jobMemory.Run(j.ctx, spare.Restore, func(ctx context.Context) (err error) {
 			if _, err = rights.recheck(j); err == nil {
 				done, err = client.Past.Restore(ctx, req.Point, req.Selection, req.RestoreOptions, &j.ticket)
 			}

@@ -1,8 +1,6 @@
 package server
 
 import (
-	"fmt"
-
 	"github.com/kevydb/kevy/internal/history/undo"
 )
 
@@ -21,7 +19,7 @@ func pastUndoCommand(s *session, args [][]byte) {
 	rights.db = req.Reach()
 
 	srv := s.srv
-	host := undo.Host{Past: client.Past, Spare: srv.spare, Connect: srv.role.ConnectForUndo}
+	host := undo.Host{Past: client.Past, Memory: srv.jobMemory, Connect: srv.role.ConnectForUndo}
 	host.ClockAheadMS = srv.role.RedisAheadMS()
 
 	// A plan ends when its client leaves. An undo that may have begun to write is finished.
@@ -42,17 +40,6 @@ func pastUndoCommand(s *session, args [][]byte) {
 		}
 		result.Reply(&j.w, srv.eng.Now())
 	})
-}
-
-// spare refuses an undo whose copy of the keys would exhaust the memory of the machine or
-// container.
-func (srv *Server) spare(bytes int64) error {
-	startup, total := srv.memory.Last().Startup, srv.memory.Total()
-	if free := total - total/10 - startup - srv.eng.UsedBytes(); total > 0 && bytes > free {
-		return fmt.Errorf("OOM the undo needs at least %d bytes of memory, and the process has %d left: nothing was "+
-			"changed. Undo fewer keys at a time with PREFIX or DB", bytes, max(free, 0))
-	}
-	return nil
 }
 
 // UndoRuns reports whether an undo is being planned or written.

@@ -14,6 +14,7 @@ import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/engine/upkeep"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/internal/testkit/machine"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 	"github.com/kevydb/kevy/internal/vfs"
@@ -44,12 +45,16 @@ type testOptions struct {
 	window    int64                  // of the feed, in bytes; 0 means the default
 	handlers  map[string]handlerFunc // instead of the real ones
 	admit     func(*Server) error    // instead of the check before a large command commits
+	room      int64                  // if not 0, the memory that jobs on the history may take
 }
 
 // replaceParts gives a server that does not serve yet the test's handlers and checks.
 func (o *testOptions) replaceParts(srv *Server) {
 	for name, fn := range o.handlers {
 		srv.handlers[command.Lookup([]byte(name)).ID] = fn
+	}
+	if o.room != 0 {
+		srv.jobMemory = spare.Fixed(o.room)
 	}
 	if o.admit != nil {
 		host := srv.hostOfLargeGroups()

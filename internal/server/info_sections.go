@@ -88,7 +88,7 @@ func (r *report) clients() {
 // memory writes the section Memory. Exporters and dashboards read Redis's fields, so all of them
 // are there. The Go heap stands for Redis's allocator, and what kevy does not have is 0.
 func (r *report) memory() {
-	u, total := r.srv.memory.Measure(r.stats.UsedBytes), r.srv.memory.Total()
+	u, total := r.srv.memory.Measure(r.stats.UsedBytes), r.srv.system.Limit()
 	h, rss := r.srv.memory.Process(r.now)
 	used, peak, startup := u.Used, u.Peak, u.Startup
 	heap, active, resident := h.Allocated, h.Active, h.Resident

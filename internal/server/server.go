@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"math/rand/v2"
+	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,7 +16,6 @@ import (
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/feed"
-	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/activity"
 	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/history/archive/vault"
@@ -35,6 +35,7 @@ import (
 	"github.com/kevydb/kevy/internal/server/role"
 	"github.com/kevydb/kevy/internal/server/stats"
 	"github.com/kevydb/kevy/internal/server/tracking"
+	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
@@ -115,7 +116,8 @@ type Server struct {
 	undoer    *undo.Undoer
 	downloads archive.Recent
 	erasedOn  erasure.Nodes
-	questions *history.Budget
+	jobMemory *spare.Account
+	system    *spare.System
 	rdbFile   *toredis.DumpFile
 	dumpAtEnd atomic.Bool      // see WriteLastDump
 	stopNow   atomic.Bool      // SHUTDOWN NOW: the stop waits for no replica
@@ -176,7 +178,9 @@ func New(o Options) (*Server, error) {
 	}
 
 	srv.shardsWanted = make(chan struct{})
-	srv.audit, srv.questions = audit.New(srv.log), history.NewBudget()
+	srv.audit = audit.New(srv.log)
+	srv.system = spare.NewSystem(os.DirFS("/"), func() int64 { return srv.config().MemoryLimit })
+	srv.jobMemory = spare.New(srv.system.Read)
 	srv.cfg.Store(o.Config.Clone())
 	srv.warnUnits(o.Config.WithoutUnit)
 

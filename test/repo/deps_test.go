@@ -19,8 +19,8 @@ var layers = []string{
 	"internal/server", "internal/migrate", "",
 	"internal/loan", "internal/cluster", "internal/history", "internal/replica", "internal/script", "internal/engine",
 	"internal/relay", "mirror", "internal/command", "internal/feed", "internal/replgroup", "internal/bench",
-	"snapshot", "state", "log", "resp", "internal/config", "internal/client", "internal/base", "internal/vfs",
-	"internal/arena",
+	"snapshot", "state", "log", "resp", "internal/config", "internal/client", "internal/spare",
+	"internal/base", "internal/vfs", "internal/arena",
 }
 
 // importRule narrows what the order of layers allows.

@@ -24,3 +24,10 @@ func HoldCopyBase(sets Sets, base int) []Hold {
 	const why = "for a node that joins the replica group"
 	return []Hold{{base, SetAndLog, Firm, why}, {sets.After(base), SetAlone, Firm, why}}
 }
+
+// HoldRepair returns the hold for an undo or a restore that reads the history from some cursors on
+// more than once. If it begins before the oldest set, all of the history stays.
+func HoldRepair(sets Sets, from []log.Cursor) Hold {
+	base := CopyBase(sets, func(s *Set) bool { return from != nil && log.AtOrAfter(from, s.Cursors()) })
+	return Hold{base, SetAndLog, Firm, "an undo or a restore is reading it"}
+}

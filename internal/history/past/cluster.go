@@ -143,7 +143,8 @@ func (c *clustered) findBoth(from, to history.Point) (a, b *history.Built, err e
 	arrived := func(s predecessor.Stay) bool { return s.FromMS() > min(x.MS, y.MS) }
 	if own := c.walk.Group(); len(c.which.Keys) == 0 && !slices.ContainsFunc(c.walk.Here(c.slots), arrived) {
 		err = c.WithDirectory(c.ctx, func(h *history.History) error {
-			a, b, err = h.OnlySlots(c.slots).BuildBoth(x.In(own), y.In(own), c.which.DB, c.which.Prefix, c.which.First, nil)
+			h = h.OnlySlots(c.slots).OnlyRange(c.which.Range)
+			a, b, err = h.BuildBoth(x.In(own), y.In(own), c.which.DB, c.which.Prefix, c.which.First, nil)
 			return err
 		})
 		if !errors.Is(err, history.ErrNoPoint) {

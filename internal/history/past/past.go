@@ -2,7 +2,7 @@
 // they were. It serves the PAST commands and the embedded store. Package history finds the states.
 //
 // Past does the work. Client reads the arguments of the PAST commands (client*.go), and reply*.go
-// writes their replies.
+// writes their replies. A job that does not fit the spare memory takes passes (passes.go).
 package past
 
 import (
@@ -14,7 +14,9 @@ import (
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/pass"
 	"github.com/kevydb/kevy/internal/history/predecessor"
+	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/resp"
 )
@@ -78,13 +80,70 @@ func selectionOf(db int, cmd *command.Command, args [][]byte) Selection {
 func (p *Past) at(
 	ctx context.Context, point history.Point, which Selection, cmd *command.Command, args [][]byte, w *resp.Writer,
 ) error {
-	b, now, err := p.state(ctx, point, which)
+	err := spare.Of(ctx).Try(ctx, func(ctx context.Context) error {
+		b, now, err := p.state(ctx, point, which)
+		if err != nil {
+			return err
+		}
+		defer b.Release()
+		if cmd.Name == "keys" {
+			if err := spare.Of(ctx).Expect(nil, b.Len()*nameReplyBytes); err != nil {
+				return err
+			}
+		}
+		then := State{Built: b, Point: point, TimeMS: now}
+		return then.Read(which.DB, cmd, args, p.Engine.Limits(), w) // DUMP follows the present dump-format
+	})
+	if isShort(err) && slices.Contains(readsDatabase, cmd.Name) {
+		return p.atInPasses(ctx, point, which, cmd, args, w)
+	}
+	return err
+}
+
+// nameReplyBytes is about the memory for a key's name in a reply, while the buffer grows.
+const nameReplyBytes = 100
+
+// atInPasses is at for a command that reads a whole database, one range after the other.
+func (p *Past) atInPasses(
+	ctx context.Context, point history.Point, which Selection, cmd *command.Command, args [][]byte, w *resp.Writer,
+) error {
+	// A state without keys shows whether the command accepts its arguments.
+	none := State{Built: history.NewBuilt(p.Engine.Seed(), p.Engine.Shards()), Point: point}
+	defer none.Release()
+	start := len(w.Buf)
+	if err := none.Read(which.DB, cmd, args, p.Engine.Limits(), w); err != nil || w.Buf[start] == '-' {
+		return err
+	}
+	w.Buf = w.Buf[:start]
+
+	nowMS := p.Engine.Now()
+	fixed, err := p.fixed(ctx, point)
 	if err != nil {
 		return err
 	}
-	defer b.Release()
-	then := State{Built: b, Point: point, TimeMS: now}
-	return then.Read(which.DB, cmd, args, p.Engine.Limits(), w) // DUMP follows the present dump-format
+	tally, from := command.NewTally(cmd, args)
+	err = p.eachRange(ctx, p.NewDivider(), from, func(ctx context.Context, keys *pass.Range) error {
+		b, ms, err := p.state(ctx, fixed, which.within(keys))
+		if err != nil {
+			return err
+		}
+		defer b.Release()
+		if point.IsLatest() {
+			ms = nowMS
+		}
+		c, err := (&State{Built: b, Point: point, TimeMS: ms}).open(which.DB, cmd, args)
+		if err != nil {
+			return err
+		}
+		if !tally.Add(c, keys.To) {
+			return pass.ErrEnough
+		}
+		return checkReply(ctx, 2*tally.ReplyBytes(), "Ask for fewer keys at a time, with SCAN")
+	})
+	if err == nil {
+		tally.Reply(w)
+	}
+	return adviseOnKey(err, "Ask for the keys of other prefixes")
 }
 
 // state returns the selected keys as they were at a point, and the time of that state.

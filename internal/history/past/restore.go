@@ -10,6 +10,8 @@ import (
 
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/pass"
+	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -37,85 +39,202 @@ func (p *Past) Restore(
 ) (Restored, error) {
 	t.As = log.CommandNamed("PAST.RESTORE")
 	defer func() { t.As = log.NoCommand }()
-	present, then, err := p.buildBoth(ctx, history.Latest(), point, which)
+	r := &restore{Past: p, RestoreOptions: o, point: point, which: which, ticket: t}
+	err := spare.Of(ctx).Try(ctx, r.atOnce)
+	if short, ok := errors.AsType[*spare.Short](err); ok && !o.InParts && !o.DryRun {
+		return Restored{}, errors.New(short.Refusal("a restore as one transaction") +
+			" Nothing was changed. Add INPARTS, which restores each key whole, in many small transactions")
+	} else if ok {
+		err = r.inPasses(ctx)
+	}
+
+	if errors.Is(err, engine.ErrSlotGone) {
+		err = which.gone()
+	} else if err != nil && r.done.Keys > 0 && !o.DryRun {
+		err = fmt.Errorf("%w (some keys are restored: send the command again to finish)", err)
+	}
 	if err != nil {
 		return Restored{}, err
 	}
-	r := restore{Past: p, present: present, then: then, which: which, missing: o.Missing, ticket: t}
-	r.release = sync.OnceFunc(func() { present.Release(); then.Release() })
-	defer r.release()
-
-	keys, grow, err := r.measure()
-	if err == nil {
-		err = p.misread(ctx, point, then, which, keys)
-	}
-	if err == nil {
-		err = context.Cause(ctx)
-	}
-	if err != nil || keys == 0 {
-		return Restored{}, err
-	}
-	if o.DryRun {
-		changes := history.DiffIn(which.DB, present, then, which.Prefix)
-		changes = slices.DeleteFunc(changes, func(c history.Change) bool { return o.Missing && c.Old != nil })
-		return Restored{keys, changes}, nil
-	}
-
-	if err := p.Fits(grow); err != nil {
-		return Restored{}, err
-	}
-	write := r.writeWhole
-	if o.InParts {
-		write = r.writeInParts
-	}
-	if keys, err = write(ctx); errors.Is(err, engine.ErrSlotGone) {
-		err = which.gone()
-	}
-	return Restored{Keys: keys}, err
+	return r.done, nil
 }
 
 // restore is a running Restore.
 type restore struct {
 	*Past
+	RestoreOptions
+	point  history.Point
+	which  Selection
+	ticket *engine.Ticket
+	done   Restored
+
+	// These are of the present pass.
 	present, then *history.Built
 	release       func() // releases both; may be called twice
-	which         Selection
-	missing       bool
-	ticket        *engine.Ticket
+	extent
+}
 
-	// measure sets these.
-	count int  // of the keys to restore
-	adds  bool // at least one of them is created or replaced
+// extent describes the keys that are to be restored.
+type extent struct {
+	count   int
+	grow    int64 // by how many bytes they make the keys grow
+	bytes   int64 // their size at the point
+	hadKeys bool  // the selection had keys at the point, whether or not they differ
+}
+
+func (x *extent) add(y extent) {
+	x.count += y.count
+	x.grow += y.grow
+	x.bytes += y.bytes
+	x.hadKeys = x.hadKeys || y.hadKeys
+}
+
+// atOnce restores all keys in one pass.
+func (r *restore) atOnce(ctx context.Context) error {
+	if err := r.compare(ctx, r.point, nil); err != nil {
+		return err
+	}
+	defer r.release()
+	if err := r.check(ctx, r.extent); err != nil || r.count == 0 {
+		return err
+	}
+
+	switch {
+	case r.DryRun:
+		r.list()
+		return nil
+	case r.InParts:
+		return r.writeInParts(ctx)
+	}
+	return r.writeWhole(ctx)
+}
+
+// inPasses restores one range of keys after the other. It first compares all of them, so that a
+// refusal changes nothing.
+func (r *restore) inPasses(ctx context.Context) error {
+	point, err := r.fixed(ctx, r.point)
+	if err != nil {
+		return err
+	}
+	if !r.DryRun {
+		at, _ := r.Resolve(ctx, point) // without cursors, all of the history stays
+		defer r.BeginRepair(at.Cursors)()
+	}
+
+	var all extent
+	divider := r.NewDivider()
+	err = r.eachRange(ctx, divider, 0, func(ctx context.Context, keys *pass.Range) error {
+		if err := r.compare(ctx, point, keys); err != nil {
+			return err
+		}
+		defer r.release()
+		if all.add(r.extent); !r.DryRun {
+			return nil
+		}
+		r.list()
+		return checkReply(ctx, int64(all.count)*changeReplyBytes, "Ask for fewer keys, with PREFIX")
+	})
+	if err != nil {
+		return adviseOnKey(err, "Nothing was changed. Choose the other keys with PREFIX")
+	}
+	sortChanges(r.done.Changes)
+	if err := r.check(ctx, all); err != nil || r.DryRun || all.count == 0 {
+		return err
+	}
+	if err := CheckGrowth(ctx, all.grow); err != nil {
+		return err
+	}
+
+	return r.eachRange(ctx, divider, 0, func(ctx context.Context, keys *pass.Range) error {
+		if err := r.AwaitSnapshot(ctx); err != nil {
+			return err
+		}
+		if err := r.compare(ctx, point, keys); err != nil {
+			return err
+		}
+		defer r.release()
+		return r.writeInParts(ctx)
+	})
+}
+
+// compare builds the keys of a range as they are, and as they were at the point. It makes sure that
+// there is memory to restore them. Unless it fails, the caller calls r.release.
+func (r *restore) compare(ctx context.Context, point history.Point, keys *pass.Range) error {
+	present, then, err := r.buildBoth(ctx, history.Latest(), point, r.which.within(keys))
+	if err != nil {
+		return err
+	}
+	r.present, r.then = present, then
+	r.release = sync.OnceFunc(func() { present.Release(); then.Release() })
+	if err = r.measure(ctx); err != nil {
+		r.release()
+	}
+	return err
+}
+
+// check returns an error if the restore of all keys must not begin.
+func (r *restore) check(ctx context.Context, all extent) error {
+	if !all.hadKeys {
+		if err := r.misread(ctx, r.point, r.which, all.count); err != nil {
+			return err
+		}
+	}
+	if err := context.Cause(ctx); err != nil || r.DryRun || all.count == 0 {
+		return err
+	}
+	return r.Fits(all.grow)
+}
+
+// list adds the changes of a pass to the result of a dry run.
+func (r *restore) list() {
+	changes := history.DiffIn(r.which.DB, r.present, r.then, r.which.Prefix)
+	changes = slices.DeleteFunc(changes, func(c history.Change) bool { return r.Missing && c.Old != nil })
+	r.done = Restored{r.done.Keys + r.count, append(r.done.Changes, changes...)}
 }
 
 // keys yields the keys that are to be restored.
 func (r *restore) keys(yield func(history.Difference) bool) {
 	for d := range history.Differences(r.which.DB, r.present, r.then, r.which.Prefix) {
-		if (!r.missing || d.Old == 0) && !yield(d) {
+		if (!r.Missing || d.Old == 0) && !yield(d) {
 			return
 		}
 	}
 }
 
-// measure removes what has expired from both points. It returns how many keys are to be restored,
-// and by how many bytes they make the keys grow.
-func (r *restore) measure() (keys int, grow int64, err error) {
+// groupKeyBytes is about the memory that a large group needs for a key, beside its value.
+const groupKeyBytes = 150
+
+// measure removes what has expired from both points, and sets the extent. It tells the job's claim
+// how much memory the next step takes.
+func (r *restore) measure(ctx context.Context) error {
 	now := r.Engine.Now()
 	if err := errors.Join(r.present.Expire(now), r.then.Expire(now)); err != nil {
-		return 0, 0, err
+		return err
 	}
+	r.extent = extent{hadKeys: r.then.HasKeys(r.which.DB, r.which.Prefix)}
+	var largest history.Difference
 	for d := range r.keys {
-		keys, grow, r.adds = keys+1, grow+int64(d.New-d.Old), r.adds || d.New > 0
+		r.add(extent{count: 1, grow: int64(d.New - d.Old), bytes: int64(d.New)})
+		if d.New > largest.New {
+			largest = d
+		}
 	}
-	r.count = keys
-	return keys, grow, nil
+
+	// A key is in the group and in the log's buffer, before it replaces the present one. The values
+	// of a large group take the place of the two states.
+	switch {
+	case r.DryRun:
+		return expectChanges(ctx, r.which, r.present, r.then)
+	case r.InParts:
+		return spare.Of(ctx).Expect(largest.Key, max(r.grow, 0)+3*int64(largest.New))
+	}
+	return spare.Of(ctx).Expect(nil, r.bytes+int64(r.count)*groupKeyBytes)
 }
 
-// misread returns an error if a restore of a prefix is probably not what the user has meant.
-func (p *Past) misread(
-	ctx context.Context, point history.Point, then *history.Built, which Selection, changes int,
-) error {
-	if len(which.Keys) > 0 || then.HasKeys(which.DB, which.Prefix) {
+// misread returns an error if a restore is probably not what the user has meant. REQUIRES: no
+// selected key existed at the point.
+func (p *Past) misread(ctx context.Context, point history.Point, which Selection, changes int) error {
+	if len(which.Keys) > 0 {
 		return nil
 	}
 	if changes == 0 {
@@ -144,13 +263,8 @@ func earlierFlush(h *history.History, point history.Point, which Selection) erro
 		if at, err = h.Until(at.Cursors).Resolve(point); err != nil {
 			break
 		}
-		var b *history.Built
-		if b, err = h.Build(history.At(at.Cursors...), which.Prefix, nil); err != nil {
-			break
-		}
-		found := b.HasKeys(which.DB, which.Prefix)
-		b.Release()
-		if found {
+		var found bool
+		if found, err = hasKeys(h, history.At(at.Cursors...), which); found {
 			return fmt.Errorf("the state before the %s of %s is empty, so nothing was restored. An earlier %s, of %s, "+
 				"has deleted the keys. The point before that one is %s", firstWord(newest.Change),
 				history.FormatMS(newest.TimeMS), firstWord(at.Change), history.FormatMS(at.TimeMS),
@@ -158,6 +272,18 @@ func earlierFlush(h *history.History, point history.Point, which Selection) erro
 		}
 	}
 	return err
+}
+
+// hasKeys reports whether selected keys existed at a point.
+func hasKeys(h *history.History, point history.Point, which Selection) (found bool, err error) {
+	// The first differences from the empty store are found without building all keys.
+	none, then, err := h.BuildBoth(history.Empty(), point, which.DB, which.Prefix, 1, nil)
+	if err != nil {
+		return false, err
+	}
+	defer none.Release()
+	defer then.Release()
+	return then.HasKeys(which.DB, which.Prefix), nil
 }
 
 func firstWord(line string) string {

@@ -1,12 +1,13 @@
 package past
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"iter"
 
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -14,17 +15,17 @@ import (
 // A restore deletes each key and builds it again. A smaller change could be wrong, because a client
 // may have changed the key since the comparison.
 
-// writeWhole restores the keys as one group, which is prepared while other clients continue. It
-// returns how many keys it has changed.
-func (r *restore) writeWhole(ctx context.Context) (keys int, err error) {
+// writeWhole restores the keys as one group, which is prepared while other clients continue.
+func (r *restore) writeWhole(ctx context.Context) error {
+	keys := 0
 	g := r.Engine.NewLargeGroup(log.ByRestore, r.ticket)
 	g.Admit = func() error {
 		if err := context.Cause(ctx); err != nil {
 			return err
 		}
-		return r.Admit(ctx, r.adds, r.ticket)
+		return r.Admit(ctx, r.bytes > 0, r.ticket)
 	}
-	if r.missing {
+	if r.Missing {
 		g.Spare = func(int, []byte) bool { keys--; return true }
 	}
 
@@ -42,16 +43,17 @@ func (r *restore) writeWhole(ctx context.Context) (keys int, err error) {
 	// The frames have all that is needed, and the values take their memory only now.
 	r.release()
 	if err := g.Commit(); err != nil {
-		return 0, err
+		return err
 	}
-	return keys, nil
+	r.done.Keys = keys
+	return nil
 }
 
 // partKeys is the most keys that one part of a restore looks at.
 const partKeys = 1024
 
-// writeInParts restores the keys in small groups, and returns how many it has changed.
-func (r *restore) writeInParts(ctx context.Context) (keys int, err error) {
+// writeInParts restores the keys in small groups.
+func (r *restore) writeInParts(ctx context.Context) (err error) {
 	defer r.Engine.Burst(log.OneShard(r.Engine.Shards()) - 1)()
 	next, stop := iter.Pull(r.keys)
 	defer stop()
@@ -68,17 +70,14 @@ func (r *restore) writeInParts(ctx context.Context) (keys int, err error) {
 			waiting = append(waiting, d)
 		}
 		if len(waiting) == 0 {
-			return keys, nil
+			return nil
 		}
 
 		var n int
-		if n, waiting, err = r.writePart(ctx, &b, waiting); err != nil && keys > 0 {
-			return 0, fmt.Errorf("%w (some keys are restored: send the command again to finish)", err)
+		if n, waiting, err = r.writePart(ctx, &b, waiting); err != nil {
+			return err
 		}
-		if err != nil {
-			return 0, err
-		}
-		keys += n
+		r.done.Keys += n
 	}
 }
 
@@ -89,10 +88,10 @@ func (r *restore) writePart(
 ) (n int, rest []history.Difference, err error) {
 	// The part before this one is written first, so that the frames do not pile up.
 	if _, err = r.Engine.Settle(r.ticket); err == nil {
-		err = context.Cause(ctx)
+		err = cmp.Or(context.Cause(ctx), spare.Of(ctx).Check())
 	}
 	if err == nil {
-		err = r.Admit(ctx, r.adds, r.ticket)
+		err = r.Admit(ctx, r.bytes > 0, r.ticket)
 	}
 	if err != nil {
 		return 0, keys, err
@@ -101,7 +100,7 @@ func (r *restore) writePart(
 	err = r.Engine.Write(log.OneShard(r.Engine.Shards())-1, log.ByRestore, r.ticket, b, func() error {
 		rebuild := history.Rebuilder(b.Add)
 		for ; len(keys) > 0 && !b.Full(); keys = keys[1:] {
-			if d := keys[0]; !r.missing || !exists(b, d) {
+			if d := keys[0]; !r.Missing || !exists(b, d) {
 				b.Delete(d.DB, d.Key)
 				rebuild(d)
 				n++

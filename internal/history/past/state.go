@@ -44,18 +44,27 @@ func (s *State) Clock(db int) int64 {
 // Read runs a command in a database, and appends the reply to w. REQUIRES: Readable(cmd, args) is
 // "".
 func (s *State) Read(db int, cmd *command.Command, args [][]byte, limits state.Limits, w *resp.Writer) error {
+	c, err := s.open(db, cmd, args)
+	if err != nil {
+		return err
+	}
+	c.W, *c.Limits() = w, limits
+	cmd.Plan(c)
+	return nil
+}
+
+// open returns the context in which a command reads a database.
+func (s *State) open(db int, cmd *command.Command, args [][]byte) (*command.Ctx, error) {
 	if s.isTime() && len(command.KeyPositions(cmd, args, nil)) == 0 { // DBSIZE would count expired keys
 		if err := s.Expire(s.TimeMS); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	c := command.Ctx{Args: args, Cmd: cmd, W: w, Now: s.Clock(db), Seed: s.Seed(), NoTouch: true}
+	c := &command.Ctx{Args: args, Cmd: cmd, Now: s.Clock(db), Seed: s.Seed(), NoTouch: true}
 	for _, shard := range s.Shards {
 		c.Shards = append(c.Shards, shard.In(db))
 	}
-	*c.Limits() = limits
-	cmd.Plan(&c)
-	return nil
+	return c, nil
 }
 
 // Freeze returns the views of a database, by shard. They stay valid until closeViews is called,

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/spare"
 )
 
 // ErrMoved ends a request whose slots have left the group, or are about to.
@@ -236,6 +237,9 @@ func (w *Walk) With(s Stay, f func(*history.History) error) error {
 		return s.Unknown
 	case s.Group == w.Group():
 		return w.own(f)
+	}
+	if err := spare.Of(w.ctx).GoFar(); err != nil {
+		return err
 	}
 	return w.withGroup(s.left, func(_ opening, g *group) error { return f(g.history.Within(w.ctx)) })
 }

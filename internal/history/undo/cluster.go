@@ -1,6 +1,7 @@
 package undo
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"slices"
@@ -26,6 +27,9 @@ type inCluster struct {
 // prepareInCluster is prepareSpan or prepareNewest for the group with the given marker.
 func (r *run) prepareInCluster(own *source, m *slot.Marker) error {
 	if m.Event == slot.Released { // neither group could undo the changes of these slots
+		return predecessor.ErrMoved
+	}
+	if r.passes != nil && m.Owned != *r.result.Slots { // the earlier passes were for other slots
 		return predecessor.ErrMoved
 	}
 	r.result.Slots = &m.Owned
@@ -78,7 +82,9 @@ func (c *inCluster) prepareSpan(until *predecessor.Moment) error {
 		return err
 	}
 	moved := slices.ContainsFunc(routes, func(r predecessor.Route) bool { return len(r) > 1 })
-	c.result.setMoments(&since, until, moved, c.Engine.Now())
+	if c.passes == nil {
+		c.result.setMoments(&since, until, moved, c.Engine.Now())
+	}
 
 	between := func(src *source, s *predecessor.Stay, begin, end []log.Cursor) (from, to []log.Cursor, err error) {
 		if from = begin; begin == nil {
@@ -100,10 +106,7 @@ func (c *inCluster) prepareSpan(until *predecessor.Moment) error {
 			return err
 		}
 	}
-	if c.req.ID != "" && c.tracked() == 0 {
-		return errNoID(c.req.ID)
-	}
-	return nil
+	return c.checkID()
 }
 
 func cursorsOf(src *source, p history.Point) ([]log.Cursor, error) {
@@ -148,13 +151,13 @@ func (c *inCluster) prepareNewest(until *predecessor.Moment) error {
 		if err != nil {
 			return err
 		}
+		c.result.setCommands(commands)
 		for _, x := range commands {
 			if err := c.follow(x.route, x.span, x.before.TimeMS); err != nil {
 				return err
 			}
 		}
 		if c.tracked() > 0 {
-			c.result.setCommands(commands)
 			return nil
 		}
 		c.release()
@@ -327,7 +330,7 @@ func (d *database) inherit(from *database, key []byte) (err error) {
 	for i := 0; i < len(changes) && err == nil; i++ {
 		err = d.timelines.add(&changes[i], false)
 	}
-	return err
+	return cmp.Or(err, d.account(key))
 }
 
 // setMoments records the points of an undo in a cluster. If slots have moved, they are recorded as

@@ -2,11 +2,14 @@ package undo
 
 import (
 	"bytes"
+	"cmp"
 	"iter"
 	"slices"
 
 	"github.com/kevydb/kevy/internal/base/slab"
+	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/undo/rules"
+	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
@@ -32,6 +35,9 @@ type database struct {
 
 	hasRecords bool // an earlier undo has left a record in a timeline
 	planning   bool // plans read the timelines, so these may only grow
+
+	claim   *spare.Claim
+	counted int64 // the greatest size that the claim has heard of
 
 	hash     [1]uint64       // memory for prefetch
 	observed []rules.Change  // memory for note
@@ -82,7 +88,49 @@ func (d *database) openTimeline(key []byte) error {
 }
 
 // note replays a change of one key. With track, it begins to track the key.
-func (d *database) note(c rules.Change, track bool) (err error) {
+func (d *database) note(c rules.Change, track bool) error {
+	if err := d.expect(c.Key(), 2*history.FoldBytes(d.Logged, &c.Effect)); err != nil {
+		return err
+	}
+	return cmp.Or(d.apply(c, track), d.account(c.Key()))
+}
+
+// size returns the memory of the keys and their timelines.
+func (d *database) size() int64 {
+	return d.Former.UsedBytes() + d.Logged.UsedBytes() + d.timelines.bytes()
+}
+
+// account reports the growth of the database to the undo's claim. Once plans are made, the pass
+// can't be dropped any more, and only the latest changes of others are added.
+func (d *database) account(key []byte) error {
+	grown := d.size() - d.counted
+	if grown <= 0 || d.planning {
+		return nil
+	}
+	d.counted += grown
+	return d.claim.Take(key, grown)
+}
+
+// expect is account for memory that is about to be allocated.
+func (d *database) expect(key []byte, bytes int64) error {
+	if d.planning {
+		return nil
+	}
+	return d.claim.Expect(key, bytes)
+}
+
+// keepFormer copies a logged key to the former ones.
+func (d *database) keepFormer(k rules.Key) error {
+	if k.Exists && d.claim != nil {
+		if err := d.expect(k.Entry.Key(), int64(d.Logged.Size(k.Entry))); err != nil {
+			return err
+		}
+	}
+	return k.CopyTo(d.Former)
+}
+
+// apply is note without the accounting.
+func (d *database) apply(c rules.Change, track bool) (err error) {
 	key := c.Key()
 	hasTimeline := d.timelines.has(key)
 	tracked := hasTimeline || d.isFlushed(key)
@@ -91,7 +139,7 @@ func (d *database) note(c rules.Change, track bool) (err error) {
 	}
 
 	if !tracked {
-		err = rules.Lookup(d.Logged, key).CopyTo(d.Former)
+		err = d.keepFormer(rules.Lookup(d.Logged, key))
 	}
 	if err == nil {
 		d.observed, err = d.Observe(d.observed[:0], c)
@@ -146,7 +194,7 @@ func (d *database) noteFlush(c rules.Change, track bool) error {
 			d.Logged, d.Former = d.Former, d.Logged
 		}
 		d.Logged.AscendFrom(nil, func(entry state.Entry) bool {
-			err = rules.KeyOf(d.Logged, entry).CopyTo(d.Former)
+			err = cmp.Or(d.keepFormer(rules.KeyOf(d.Logged, entry)), d.account(entry.Key()))
 			return err == nil
 		})
 	}

@@ -51,6 +51,10 @@
 // string or hash are kept as differences. A long stream is built without the lock
 // (write_stream.go).
 //
+// If the keys don't fit the spare memory, the undo takes passes, each with the first four steps for
+// a range of the keys (passes.go). It goes over all keys once to inspect them, and once more to
+// write them. Keys that transactions tie together are in one pass (passes_search.go).
+//
 // The record of a key is attached to the undo's frames on that key. So after a crash
 // the log says exactly what is done, and the same request does the rest. If a key keeps its value
 // although a change is taken back, the undo logs an effect that restates the key's TTL or absence.

@@ -7,18 +7,49 @@ import (
 	"github.com/kevydb/kevy/internal/history/undo/rules"
 )
 
-// examine looks at the selected changes before anything is written. It refuses an undo that the
-// caller may not run, and fills in what the result says beyond the undo itself.
-func (r *run) examine() error {
+// examination is what the undo finds out about the selected changes, over all passes.
+type examination struct {
+	paths      []*rules.OnlyPath // those of the request, which note what they meet
+	counts     pathCounts
+	candidates sampler // for Result.Repairable
+}
+
+// inspect looks at the keys of a pass before anything is written. It returns by about how many
+// bytes they will grow. If memory is short, it says so before the result has anything of these
+// keys.
+func (r *run) inspect() (grow int64, err error) {
 	for _, p := range r.replays {
 		if err := p.permit(); err != nil {
-			return err
+			return 0, err
 		}
 	}
+	if grow, err = r.measure(); err != nil {
+		return 0, err
+	}
+	r.result.FirstMS, r.result.LastMS = rules.Earlier(r.result.FirstMS, r.firstMS), max(r.result.LastMS, r.lastMS)
 	if err := r.examinePaths(); err != nil {
+		return 0, err
+	}
+	if err := r.countRepairable(); err != nil {
+		return 0, err
+	}
+	return grow, r.checkRemote()
+}
+
+// approve is called when all keys are inspected. It completes what the result says beyond the undo
+// itself, and refuses an undo that must not begin.
+func (r *run) approve(keys, grow int64) error {
+	candidates := &r.examined.candidates
+	r.result.Repairable, r.result.Sampled = min(r.result.Repairable, candidates.seen), candidates.skips()
+	if err := r.concludePaths(); err != nil || r.req.DryRun || keys == 0 {
 		return err
 	}
-	return r.countRepairable()
+	if err := r.Fits(grow); err != nil {
+		return err
+	}
+
+	// Without the names of their author, the frames could not be found by the ID.
+	return r.dir.AllowAuthors()
 }
 
 // countRepairable finds out whether an undo by field would repair more. That takes a second undo of
@@ -27,13 +58,12 @@ func (r *run) countRepairable() error {
 	if r.req.ByField || r.req.OnConflict == Overwrite {
 		return nil
 	}
-	var candidates sampler
 	now := r.now()
-	err := r.eachTimeline(func(k *keyPlan) error {
+	return r.eachTimeline(func(k *keyPlan) error {
 		if !rules.MayCarryDamage(k.Changes) {
 			return nil
 		}
-		weight := candidates.take(k.key)
+		weight := r.examined.candidates.take(k.key)
 		if weight == 0 {
 			return nil
 		}
@@ -43,8 +73,6 @@ func (r *run) countRepairable() error {
 		}
 		return err
 	})
-	r.result.Repairable, r.result.Sampled = min(r.result.Repairable, candidates.seen), candidates.skips()
-	return err
 }
 
 // eachTimeline calls f with a plan for each key that has a timeline. The plan has its changes, and

@@ -9,22 +9,96 @@ import (
 	"github.com/kevydb/kevy/state"
 )
 
-// measure ends the reading phase. It returns by at most about how many bytes the undo makes the
-// keys grow.
+// measure ends the reading of a pass. It returns by at most about how many bytes the undo makes the
+// keys grow, and makes sure that there is memory to write them.
 func (r *run) measure() (grow int64, err error) {
+	var held int64
 	for _, p := range r.replays {
 		for _, d := range p.databases {
 			d.planning = true
 			grow += d.Former.UsedBytes() + d.timelines.expandedBytes()
+			held += d.size() + d.timelines.longCount*changeBytes
 		}
 	}
 
-	// All that comes back is in the former keys or the timelines. If that much fits, the keys need
-	// not be planned twice.
-	if r.req.DryRun || r.Fits(grow) == nil && r.spare(grow) == nil {
+	// All that comes back is in the former keys or the timelines. If that much fits, the keys need not
+	// be looked at twice.
+	key, working := r.tiedKey, r.tiedBytes+planCopies*held
+	if !r.claim.Fits(working + grow) {
+		key, working = r.workingMemory()
+		if err := r.claim.Expect(key, working); err != nil {
+			return 0, err
+		}
+	}
+	switch {
+	case r.req.DryRun:
+		return 0, nil
+	case r.passes.isWriting():
+		grow = min(grow, r.passes.gross)
+	case r.passes != nil || r.Fits(grow) != nil || !r.claim.Fits(working+grow):
+		if grow, err = r.exactGrowth(); err != nil {
+			return 0, err
+		}
+	}
+	if r.claim.Fits(working+grow) && r.passes == nil {
 		return grow, nil
 	}
-	grow = 0
+	return grow, r.claim.Expect(key, working+max(grow, 0))
+}
+
+// planCopies is about how often a key is in memory once more while it is written: in its trials, in
+// the group, and in the log's buffer.
+const planCopies = 4
+
+// workingMemory returns about what the plans of a pass take at once, and the key that takes most.
+func (r *run) workingMemory() (largest []byte, bytes int64) {
+	var sum, most int64
+	for _, p := range r.replays {
+		for _, d := range p.databases {
+			count := func(key []byte, size int64) bool {
+				if sum += size; size > most {
+					largest, most = append(largest[:0], key...), size
+				}
+				return true
+			}
+			d.timelines.ascend(nil, func(key []byte) bool {
+				return count(key, planCopies*max(sizeIn(d.Former, key), sizeIn(d.Logged, key))+d.timelines.planBytes(key))
+			})
+			if d.flush != nil {
+				d.Former.AscendFrom(nil, func(entry state.Entry) bool { return count(entry.Key(), 2*int64(d.Former.Size(entry))) })
+			}
+		}
+	}
+	if r.tiedBytes > most {
+		largest = r.tiedKey
+	}
+	return largest, r.tiedBytes + min(sum, most+min(stepBytes, groupKeys*most))
+}
+
+// sizeIn returns the size of a key in a keyspace, or 0.
+func sizeIn(ks *state.Keyspace, key []byte) int64 {
+	if k := rules.Lookup(ks, key); k.Exists {
+		return int64(ks.Size(k.Entry))
+	}
+	return 0
+}
+
+// formerAndChanges returns about the memory that a plan for a key keeps.
+func (d *database) formerAndChanges(key []byte) int64 {
+	return sizeIn(d.Former, key) + d.timelines.planBytes(key)
+}
+
+// planBytes returns about the memory of a key's changes in a plan.
+func (s *timelines) planBytes(key []byte) int64 {
+	if t := s.long[string(key)]; t != nil {
+		changes, bytes := t.load()
+		return bytes + changes*changeBytes
+	}
+	return mostShort
+}
+
+// exactGrowth plans each key, to find out by about how many bytes the undo makes the keys grow.
+func (r *run) exactGrowth() (grow int64, err error) {
 	now := r.now()
 	for _, p := range r.replays {
 		for _, d := range p.databases {
@@ -50,6 +124,8 @@ func (r *run) growth(p *replay, d *database, now int64) (grow int64, err error) 
 		grow = 0
 	}
 	err = d.timelines.eachKey(func(key []byte) error {
+		r.memory.Reset()
+		r.plans.Reset()
 		k := keyRef{p, d, key}.newPlan()
 		if err := k.update(now); err != nil {
 			return err
@@ -75,12 +151,4 @@ func (p *replay) permit() error {
 		}
 	}
 	return nil
-}
-
-// spare returns an error if the process has no memory for the copied keys and for more bytes.
-func (r *run) spare(more int64) error {
-	if r.Spare == nil {
-		return nil
-	}
-	return r.Spare(r.copied.Load() + more)
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -37,18 +36,57 @@ type UnmatchedPath struct {
 	Array string `resp:"array" json:"array"` // that the path leads into, or ""
 }
 
-// examinePaths counts the paths for a plan, and checks those of the request.
+// choosePaths sets the paths that plans use.
+func (r *run) choosePaths() {
+	var all []*rules.OnlyPath
+	for _, path := range r.req.OnlyFields {
+		if !slices.ContainsFunc(all, func(p *rules.OnlyPath) bool { return slices.Equal(p.Path, path) }) {
+			all = append(all, &rules.OnlyPath{Path: path})
+		}
+	}
+	r.examined.paths, r.onlyPaths = all, nil
+	for _, p := range all {
+		if !slices.ContainsFunc(all, func(other *rules.OnlyPath) bool { return other != p && other.Path.Covers(p.Path) }) {
+			r.onlyPaths = append(r.onlyPaths, p)
+		}
+	}
+}
+
+// examinePaths runs the keys of a pass through the paths of the request, and counts all paths if
+// the result may need them.
 func (r *run) examinePaths() error {
-	if r.req.OnlyFields != nil {
-		if err := r.matchPaths(); err != nil {
+	if r.onlyPaths != nil {
+		now := r.now()
+		err := r.eachTimeline(func(k *keyPlan) error {
+			k.Only = r.examined.paths
+			return errors.Join(k.Update(now), k.Release())
+		})
+		if err != nil {
 			return err
 		}
 	}
-	if !r.req.DryRun && r.result.UnmatchedPaths == nil {
+	if !r.showsPaths() {
 		return nil
 	}
-	if err := r.countPaths(); err != nil {
-		return err
+	return r.eachTimeline(r.countPaths)
+}
+
+// showsPaths reports whether the paths are counted: for a plan, or for the error about a path of
+// the request that matches nothing.
+func (r *run) showsPaths() bool {
+	return r.req.DryRun || slices.ContainsFunc(r.examined.paths, func(p *rules.OnlyPath) bool { return !p.Changed })
+}
+
+// concludePaths puts the counts into the result, and checks the paths of the request.
+func (r *run) concludePaths() error {
+	if !r.showsPaths() {
+		return nil
+	}
+	r.examined.counts.addTo(&r.result)
+	for _, p := range r.examined.paths {
+		if !p.Changed {
+			r.result.UnmatchedPaths = append(r.result.UnmatchedPaths, UnmatchedPath{p.Path.String(), p.Array})
+		}
 	}
 
 	// In a cluster another group may have the keys with that path.
@@ -56,31 +94,6 @@ func (r *run) examinePaths() error {
 		return nil
 	}
 	return r.result.CheckPaths()
-}
-
-// matchPaths runs all keys through the paths of the request, which note what they meet. It sets
-// r.onlyPaths.
-func (r *run) matchPaths() error {
-	var all []*rules.OnlyPath
-	for _, path := range r.req.OnlyFields {
-		if !slices.ContainsFunc(all, func(p *rules.OnlyPath) bool { return slices.Equal(p.Path, path) }) {
-			all = append(all, &rules.OnlyPath{Path: path})
-		}
-	}
-	r.onlyPaths = all
-	now := r.now()
-	err := r.eachTimeline(func(k *keyPlan) error { return errors.Join(k.Update(now), k.Release()) })
-
-	r.onlyPaths = nil
-	for _, p := range all {
-		if !p.Changed {
-			r.result.UnmatchedPaths = append(r.result.UnmatchedPaths, UnmatchedPath{p.Path.String(), p.Array})
-		}
-		if !slices.ContainsFunc(all, func(other *rules.OnlyPath) bool { return other != p && other.Path.Covers(p.Path) }) {
-			r.onlyPaths = append(r.onlyPaths, p)
-		}
-	}
-	return err
 }
 
 // CheckPaths returns an error if a path of the request matches nothing.
@@ -112,57 +125,79 @@ func (r *Result) CheckPaths() error {
 	return errors.New(text)
 }
 
-// countPaths fills in Result.Paths. Only an undo by field looks at all keys of a large accident.
-func (r *run) countPaths() error {
-	var keys sampler
-	counts, counted := map[string]*PathCount{}, map[string]bool{}
-	err := r.eachTimeline(func(k *keyPlan) error {
-		if !rules.ChangesFields(k.Changes) {
-			return nil
+// pathCounts counts keys by the paths that the selected changes have changed.
+type pathCounts struct {
+	keys   sampler
+	byName map[string]*pathCount
+	turn   int64 // counts the keys
+	more   bool  // see Result.MorePaths
+}
+
+// pathCount is a PathCount while it is counted.
+type pathCount struct {
+	PathCount
+	turn int64 // of the last key that was counted
+	// From and To are those of the first key, so that they don't depend on shards and passes.
+	db  int
+	key string
+}
+
+// countPaths counts the paths of a key. Only an undo by field looks at all keys of a large
+// accident.
+func (r *run) countPaths(k *keyPlan) error {
+	counts := &r.examined.counts
+	if !rules.ChangesFields(k.Changes) {
+		return nil
+	}
+	weight := int64(1)
+	if !r.req.ByField {
+		weight = counts.keys.take(k.key)
+	}
+	if weight == 0 {
+		return nil
+	}
+
+	added := 0
+	counts.turn++
+	return k.ChangedPaths(func(path jsonfield.Path, from, to rules.Value) {
+		name := path.String()
+		c := counts.byName[name]
+		if c == nil && (added == mostPaths || len(counts.byName) == mostCandidates) {
+			counts.more = true
+			return
 		}
-		weight := int64(1)
-		if !r.req.ByField {
-			weight = keys.take(k.key)
+		written := describeValue("value", to, 0)
+		isNew := c == nil
+		if isNew {
+			c = &pathCount{PathCount: PathCount{Path: name, To: written, Same: true}}
+			counts.byName[name] = c
+			added++
 		}
-		if weight == 0 {
-			return nil
+		c.Same = c.Same && sameValue(c.To, written)
+		if isNew || k.d.number < c.db || (k.d.number == c.db && string(k.key) < c.key) {
+			c.db, c.key = k.d.number, string(k.key)
+			c.From, c.To = describeValue("value", from, 0), written
 		}
 
 		// A key counts once for each path, however often it was saved.
-		added := 0
-		clear(counted)
-		return k.ChangedPaths(func(path jsonfield.Path, from, to rules.Value) {
-			name := path.String()
-			c := counts[name]
-			if c == nil && (added == mostPaths || len(counts) == mostCandidates) {
-				r.result.MorePaths = true
-				return
-			}
-			written := describeValue("value", to, 0)
-			if c == nil {
-				c = &PathCount{Path: name, From: describeValue("value", from, 0), To: written, Same: true}
-				counts[name] = c
-				added++
-			}
-			if c.Same = c.Same && sameValue(c.To, written); !counted[name] {
-				c.Keys, counted[name] = c.Keys+weight, true
-			}
-		})
+		if c.turn != counts.turn {
+			c.Keys, c.turn = c.Keys+weight, counts.turn
+		}
 	})
+}
 
-	if whole := counts[""]; whole != nil {
-		r.result.NotJSON = whole.Keys
-		delete(counts, "")
-	}
+// addTo fills in the paths of a result.
+func (counts *pathCounts) addTo(result *Result) {
 	var all []PathCount
-	for c := range maps.Values(counts) {
-		if all = append(all, *c); keys.skips() {
-			all[len(all)-1].Keys = min(c.Keys, keys.seen)
+	for name, c := range counts.byName {
+		if name == "" {
+			result.NotJSON = c.Keys
+		} else if all = append(all, c.PathCount); counts.keys.skips() {
+			all[len(all)-1].Keys = min(c.Keys, counts.keys.seen)
 		}
 	}
-	r.result.PathsSampled = keys.skips()
-	r.result.AddPaths(all)
-	return err
+	result.PathsSampled, result.MorePaths = counts.keys.skips(), counts.more
+	result.AddPaths(all)
 }
 
 func sameValue(a, b *string) bool { return a == b || (a != nil && b != nil && *a == *b) }

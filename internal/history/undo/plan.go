@@ -48,6 +48,10 @@ func (k *keyPlan) expire(now int64) error {
 	return k.d.note(rules.Change{TimeMS: now, Role: rules.Expiry, Effect: *rules.Deletion(k.key)}, false)
 }
 
+// stepBytes is the size of former keys and changes from which a step takes no further key. Its
+// plans keep copies of their values.
+const stepBytes = 8 << 20
+
 // plansOf yields plans for the keys of a database that have a timeline and are due, in key order
 // and up to most at a time. Each step ends the life of all earlier plans.
 func (p *replay) plansOf(d *database, most int, due func(key []byte) bool) iter.Seq[[]*keyPlan] {
@@ -56,18 +60,13 @@ func (p *replay) plansOf(d *database, most int, due func(key []byte) bool) iter.
 		for from := []byte(nil); ; plans = plans[:0] {
 			p.memory.Reset()
 			p.plans.Reset()
-			size := 0
+			size := int64(0)
 			d.timelines.ascend(from, func(key []byte) bool {
 				if due(key) {
 					plans = append(plans, keyRef{p, d, p.memory.Bytes.Clone(key)}.newPlan())
+					size += d.formerAndChanges(key)
 				}
-				if most > groupKeys { // the plans of a step keep copies of their values
-					size += len(d.timelines.packed(key))
-					if former := rules.Lookup(d.Former, key); former.Exists {
-						size += d.Former.Size(former.Entry)
-					}
-				}
-				return len(plans) < groupKeys || (len(plans) < most && size < most/groupKeys*remoteGroupBytes)
+				return size < stepBytes && len(plans) < most
 			})
 			if len(plans) == 0 || !yield(plans) {
 				return
@@ -88,9 +87,9 @@ func (k keyRef) name() keyName { return keyName{k.d, string(k.key)} }
 // survey reads the timelines that have transactions or the records of earlier undos. It gives each
 // transaction its keys. It returns the time from which timelines would have all changes that those
 // undos took back, or 0 if they have them.
-func (r *run) survey() (lacksMS int64) {
+func (r *run) survey() (lacksMS int64, err error) {
 	if r.req.OnlyFields != nil { // it knows neither transactions nor records
-		return 0
+		return 0, nil
 	}
 	var changes []rules.Change
 	for _, p := range r.replays {
@@ -98,20 +97,33 @@ func (r *run) survey() (lacksMS int64) {
 			if len(r.transactions) == 0 && !d.hasRecords {
 				continue
 			}
-			_ = d.timelines.eachKey(func(key []byte) error { // nothing fails here
+			err := d.timelines.eachKey(func(key []byte) error {
+				if err := r.claim.Expect(key, d.timelines.planBytes(key)); err != nil {
+					return err
+				}
+				r.memory.Reset()
 				changes, _ = d.timelines.read(changes[:0], key, 0, &r.memory)
 				_, ms := rules.Compose(changes, r.req.ByField)
 				lacksMS = rules.Earlier(lacksMS, ms)
-				r.addToTransactions(keyRef{p, d, key}, changes)
-				return nil
+				return r.addToTransactions(keyRef{p, d, key}, changes)
 			})
+			if err != nil {
+				return 0, err
+			}
 		}
 	}
-	return lacksMS
+	return lacksMS, nil
 }
 
+// About the memory of a key in a transaction, and that of a plan without its changes and values.
+const (
+	keyRefBytes = 80
+	planBytes   = 1 << 10
+)
+
 // addToTransactions adds a key to the transactions that have changed it.
-func (r *run) addToTransactions(k keyRef, changes []rules.Change) {
+func (r *run) addToTransactions(k keyRef, changes []rules.Change) error {
+	var added int64
 	for i := range changes {
 		c := &changes[i]
 		if c.Transaction == 0 || !c.IsOpen() {
@@ -120,6 +132,14 @@ func (r *run) addToTransactions(k keyRef, changes []rules.Change) {
 		tx := r.transactions[c.Transaction-1]
 		if n := len(tx.keys); n == 0 || tx.keys[n-1].d != k.d || !bytes.Equal(tx.keys[n-1].key, k.key) {
 			tx.keys = append(tx.keys, k)
+			added++
 		}
 	}
+	if added == 0 {
+		return nil
+	}
+
+	// The plans of transactions stay until the last one is written.
+	r.tiedBytes, r.tiedKey = r.tiedBytes+planBytes+k.d.formerAndChanges(k.key), k.key
+	return r.claim.Take(k.key, added*keyRefBytes)
 }

@@ -294,7 +294,7 @@ func (w *remoteWriter) deletedGroup(p *replay, d *database, entries []state.Entr
 			}
 		}
 		w.back = append(w.back, done...)
-		w.advance(int64(len(done)))
+		w.countKeys(int64(len(done)))
 		return nil
 	}
 	g.busy = func() error { return d.openTimeline(entries[0].Key()) }
@@ -366,7 +366,7 @@ func (w *remoteWriter) planKeys(plans []*keyPlan, decide func() error) error {
 // giveUp reports a key as busy, and ends its tracking. A later undo finds its changes still open.
 func (w *remoteWriter) giveUp(k keyRef) error {
 	w.addConflict(k, CauseBusy, w.whyBusy)
-	w.advance(1)
+	w.countKeys(1)
 	return w.forget(k)
 }
 

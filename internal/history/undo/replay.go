@@ -25,7 +25,6 @@ type replay struct {
 	databases map[int]*database
 	firstMS   int64 // the time of the first matching frame
 	lastMS    int64 // and of the last one
-	counted   int64 // the bytes of the timelines that run.copied has
 
 	end *log.Cursor // where the keys have left for another group; nil if they are still here
 
@@ -76,19 +75,17 @@ func (p *replay) build(h *history.History) (*keyspaces.Shard, error) {
 	// Without a SWAPDB, only the databases of the matching frames are needed. One may turn up on the
 	// way, and bring in keys that have been left out. Then the keys are built again, in all databases.
 	complete := p.swapped || p.flushed[history.AllDatabases]
-	keys, bytes, err := p.buildConcerned(h)
+	keys, err := p.buildConcerned(h)
 	if err != nil || complete || !p.swapped {
 		return keys, err
 	}
 	keys.Release()
-	p.copied.Add(-bytes)
-	keys, _, err = p.buildConcerned(h)
-	return keys, err
+	return p.buildConcerned(h)
 }
 
 // buildConcerned builds the shard at p.from, without the keys that no matching frame concerns. It
-// sets p.swapped if it meets a SWAPDB. It adds the size of the keys to p.copied, and returns it.
-func (p *replay) buildConcerned(h *history.History) (keys *keyspaces.Shard, size int64, err error) {
+// sets p.swapped if it meets a SWAPDB.
+func (p *replay) buildConcerned(h *history.History) (*keyspaces.Shard, error) {
 	only := func(e *effect.Effect) bool {
 		p.swapped = p.swapped || e.Op == effect.SwapDB
 		return e.Op.Keys() != effect.Keyless && e.Restrict(func(key []byte) bool { return p.concerns(int(e.DB), key) })
@@ -97,25 +94,7 @@ func (p *replay) buildConcerned(h *history.History) (keys *keyspaces.Shard, size
 	if len(p.few) <= mostNamed && len(p.flushed) == 0 && !p.swapped {
 		wanted.Keys, wanted.DBs = p.few, slices.Sorted(maps.Keys(p.named))
 	}
-	keys, err = h.BuildShard(p.shard, p.from, wanted, only, func(frames, bytes int64) error {
-		p.advance(frames)
-		p.copied.Add(bytes - size)
-		size = bytes
-		return p.spare(0)
-	})
-	return keys, size, err
-}
-
-// grown counts progress while the replay first reads the log. It returns an error if the undo is to
-// end, or if the timelines have become too large for the memory.
-func (p *replay) grown() error {
-	var bytes int64
-	for _, d := range p.databases {
-		bytes += d.timelines.bytes() + d.timelines.longCount*changeBytes
-	}
-	p.copied.Add(bytes - p.counted)
-	p.counted = bytes
-	return cmp.Or(p.step(), p.spare(0))
+	return h.BuildShard(p.shard, p.from, wanted, only, p.countFrames)
 }
 
 // release frees the replay. Calling it again does nothing.
@@ -140,7 +119,7 @@ func (p *replay) scan(src *source) (err error) {
 		}
 		count++
 		if count%progressStep == 0 {
-			return p.grown()
+			return p.step()
 		}
 		return nil
 	})
@@ -333,7 +312,9 @@ func (p *replay) database(db int) *database {
 // addDatabase adds a database with its logged keys.
 func (p *replay) addDatabase(db int, logged *state.Keyspace) {
 	p.databases[db] = newDatabase(db, logged, p.dir.HashSeed())
-	p.databases[db].timelines.byField = p.req.ByField
+	d := p.databases[db]
+	d.timelines.byField = p.req.ByField
+	d.claim, d.counted = p.claim, d.size()
 }
 
 // swappedBy returns the databases of a SWAPDB. The log has only valid numbers.
@@ -353,6 +334,9 @@ func (p *replay) swap(a, b *database, inA, inB rules.Change) error {
 	}
 
 	// To undo it, each database must be emptied and given the other's keys.
+	if err := a.expect(nil, 2*(a.Logged.UsedBytes()+b.Logged.UsedBytes())); err != nil {
+		return err
+	}
 	var effects [2][]effect.Effect
 	for i, d := range []*database{b, a} {
 		d.Logged.AscendFrom(nil, func(entry state.Entry) bool {

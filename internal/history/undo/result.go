@@ -161,6 +161,7 @@ func (r *Result) setSpan(since, until *history.Resolved, now int64) {
 
 // setCommand records the points of an undo of one command.
 func (r *Result) setCommand(before *history.Resolved, after []log.Cursor) {
+	r.SinceCursors, r.UntilCursors = "", ""
 	r.Since, r.From = describePoint(before), before.Cursors
 	r.Until, r.To = history.FormatMS(before.TimeMS)+" after "+before.Change, after
 }

@@ -2,6 +2,7 @@ package undo
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 
@@ -46,6 +47,8 @@ type selection struct {
 	inherits bool      // the replay follows keys of an earlier leg too
 	planned  *searched // by the dry run before this undo; may be nil
 	searched searched
+	pause    func() error // lets passes.search join the divided groups; nil if that can wait
+	short    error        // says that the selection has run short of memory
 
 	uncounted bool // writers lacks some frames that were skipped
 	writers   writers
@@ -98,7 +101,9 @@ func (s *selection) read(src *source, from, to log.Cursor) error {
 		bundle, hasBundle := rules.BundleOf(f)
 		begins := (f.GroupFirst && !(continues && f.Continued)) || count == 1
 		if begins || (hasBundle && bundle != s.share.bundle) {
-			s.endShare()
+			if err := s.endShare(); err != nil {
+				return err
+			}
 			if begins && !s.anything { // the replay begins with the first group that may match
 				s.from, origin = f.Cursor, n
 				s.swapped = false
@@ -128,8 +133,7 @@ func (s *selection) read(src *source, from, to log.Cursor) error {
 	if err != nil {
 		return fmt.Errorf("shard %d: %w", s.shard, err)
 	}
-	s.endShare()
-	return nil
+	return s.endShare()
 }
 
 // frame notes frame number n if it may match. It uses the memory of e.
@@ -232,6 +236,7 @@ func (s *selection) addToShare(f *log.Frame, n uint64, e *effect.Effect) {
 		s.cutsDatabases = true
 	}
 	c.addEffect(e)
+	s.passes.noteKeys(c, e)
 	c.count = commandCount{f.Command, c.count.changes + s.changesIn(e)}
 	c.conn = s.conn
 	if s.pattern != nil {
@@ -257,11 +262,11 @@ func (s *selection) note(e *effect.Effect) (covered bool) {
 	case e.Op == effect.FlushDB:
 		s.flushed[db], covered = true, true
 	case e.Restrict(s.req.hasKey):
-		s.named[db], covered = true, true
+		covered = true
 		e.EachKey(func(key []byte) {
-			s.cover.Add(key)
-			if s.names.add(key) && len(s.few) <= mostNamed {
-				s.few = append(s.few, bytes.Clone(key))
+			if s.passes.has(key) {
+				s.named[db] = true
+				s.name(key)
 			}
 		})
 	}
@@ -269,10 +274,35 @@ func (s *selection) note(e *effect.Effect) (covered bool) {
 	return covered
 }
 
+// nameBytes is about the memory of a key in a selection, beside its name.
+const nameBytes = 48
+
+// name records a key of a matching frame.
+func (s *selection) name(key []byte) {
+	s.cover.Add(key)
+	if !s.names.add(key) {
+		return
+	}
+	if len(s.few) <= mostNamed {
+		s.few = append(s.few, bytes.Clone(key))
+	}
+	s.take(key, int64(len(key))+nameBytes)
+}
+
+// take reports the growth of the selection. An error ends the search at the next group.
+func (s *selection) take(key []byte, bytes int64) {
+	s.short = cmp.Or(s.short, s.claim.Take(key, bytes))
+}
+
+// hasKeys reports whether matching frames may concern keys of the present pass.
+func (s *selection) hasKeys(src *source) bool {
+	return len(s.matching) > 0 && len(s.named)+len(s.flushed) > 0 && s.passes.touches(s.shard, src.live)
+}
+
 // concerns reports whether a matching frame may concern a key.
 func (s *selection) concerns(db int, key []byte) bool {
 	switch {
-	case !s.req.hasKey(key):
+	case !s.req.hasKey(key) || !s.passes.has(key):
 		return false
 	case s.swapped:
 		return len(s.flushed) > 0 || s.names.has(key)

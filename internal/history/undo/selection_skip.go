@@ -61,7 +61,7 @@ func senderIn(r *summary.Row, port uint16) history.Sender {
 // shows only the sums of hosts, so each port but the first gets one frame.
 func (s *selection) skipped(x *summary.Slice, r *summary.Row) {
 	s.passed(x, r)
-	s.advance(r.Frames)
+	s.countFrames(r.Frames)
 	if !s.req.mayUndoKind(r.Cause, r.Command, r.Client) {
 		return
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/kevydb/kevy/internal/engine/upkeep"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/past"
+	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/internal/testkit/forms"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wire"
@@ -36,6 +37,9 @@ type randomStore struct {
 	undoer Undoer
 	nowMS  atomic.Int64
 	undos  []string // their IDs
+
+	memory  *spare.Account // of the next undos
+	divided bool           // one of them has taken passes
 }
 
 const randomStartMS = 1_800_000_000_000
@@ -150,10 +154,15 @@ func (s *randomStore) request() Request {
 }
 
 func (s *randomStore) undo(ctx context.Context, u *Undoer, q Request) (*Result, error) {
-	return u.Undo(ctx, Host{Past: &past.Past{
+	host := Host{Memory: s.memory, Past: &past.Past{
 		Reach: history.Reach{Engine: s.engine}, Fits: func(int64) error { return nil },
 		Admit: func(context.Context, bool, *engine.Ticket) error { return nil },
-	}}, q, new(engine.Ticket))
+	}}
+	host.Permit = func() error {
+		s.divided = s.divided || u.running.Load().passes != nil
+		return nil
+	}
+	return u.Undo(ctx, host, q, new(engine.Ticket))
 }
 
 // plan returns the whole result of a dry run as text.
@@ -195,12 +204,19 @@ func TestSkippingChangesNoPlan(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			s := &randomStore{Rand: rand.New(rand.NewPCG(seed, 0)), t: t}
 			threshold.SliceBytes = 1 + s.IntN(4)*300
-			s.run()
+			s.fillHistory()
+
+			// A question about all of the log gives the raw segments their summaries.
+			s.plan(t.Context(), new(Undoer), Request{Since: new(history.Empty()), Cause: log.ByCopy})
+			for range 2 {
+				s.compare(s.request())
+			}
 		})
 	}
 }
 
-func (s *randomStore) run() {
+// fillHistory opens the store, and writes its history.
+func (s *randomStore) fillHistory() {
 	var err error
 	s.nowMS.Store(randomStartMS)
 	s.engine, _, err = engine.Open(engine.Options{
@@ -208,7 +224,7 @@ func (s *randomStore) run() {
 		Log: log.Options{FS: vfs.NewMem(), Dir: "data", Shards: 1 + s.IntN(3), HashSeed: 1 + s.Uint64N(100)},
 	})
 	s.must(err)
-	defer func() { s.must(s.engine.Close(true)) }()
+	s.t.Cleanup(func() { s.must(s.engine.Close(true)) })
 	s.engine.SetActiveExpire(false)
 	s.nowMS.Add(10)
 
@@ -229,11 +245,5 @@ func (s *randomStore) run() {
 		default:
 			s.write(s.command())
 		}
-	}
-
-	// A question about all of the log gives the raw segments their summaries.
-	s.plan(s.t.Context(), new(Undoer), Request{Since: new(history.Empty()), Cause: log.ByCopy})
-	for range 2 {
-		s.compare(s.request())
 	}
 }

@@ -38,6 +38,10 @@ type commandShare struct {
 	conn  *connection  // that has sent the command
 	count commandCount // of the frames that match
 
+	// See passes.noteKeys.
+	hashes  []uint64
+	keyless bool
+
 	// These are needed until the command's last frame is read.
 	keys   map[dbKey]bool // of the frames that match
 	others []otherFrame
@@ -123,33 +127,53 @@ func (g *share) endCommand() {
 	}
 }
 
+// About the memory of a share that waits for joinShares, and that of a transaction in one shard.
+const (
+	shareBytes = 400
+	spanBytes  = 100
+)
+
+// mostDivided is the number of shares from which a search in passes has them joined.
+const mostDivided = 1024
+
 // endShare decides about the share that has been read, or leaves that to joinShares.
-func (s *selection) endShare() {
+func (s *selection) endShare() error {
 	g := &s.share
 	g.endCommand()
 	switch {
 	case len(g.commands) == 0:
 		// Nothing of it matches.
-	case g.txn != 0:
-		s.divided = append(s.divided, new(*g))
-	default:
+	case g.txn == 0:
 		s.selectGroup([]*share{g})
+	default:
+		if s.divided = append(s.divided, new(*g)); s.pause == nil {
+			s.take(nil, shareBytes*int64(len(g.commands)))
+		}
 	}
 	s.share = share{}
+
+	if s.short == nil && s.pause != nil && len(s.divided) >= mostDivided {
+		return s.pause()
+	}
+	return s.short
 }
 
-// joinShares decides about the groups over several shards.
-func joinShares(selections []*selection) {
+// joinShares decides about the groups over several shards whose ids are less than before. REQUIRES:
+// the selections have all shares of these groups.
+func joinShares(selections []*selection, before uint64) {
 	var ids []groupID
 	groups := map[groupID][]*share{}
 	for _, s := range selections {
-		for _, g := range s.divided {
+		s.divided = slices.DeleteFunc(s.divided, func(g *share) bool {
+			if g.txn >= before {
+				return false
+			}
 			if groups[g.groupID] == nil {
 				ids = append(ids, g.groupID)
 			}
 			groups[g.groupID] = append(groups[g.groupID], g)
-		}
-		s.divided = nil
+			return true
+		})
 	}
 	for _, id := range ids {
 		groups[id][0].owner.selectGroup(groups[id])
@@ -167,8 +191,9 @@ func (r *run) addTransactions(selections []*selection) {
 				span.number = len(r.transactions)
 			}
 		}
-		r.result.CutTransactions += s.cutGroups
-		r.result.CutFlush = r.result.CutFlush || s.cutsFlush()
+		r.cutTransactions += s.cutGroups
+		r.cutFlush = r.cutFlush || s.cutsFlush()
+		s.divided = nil
 	}
 }
 
@@ -189,6 +214,7 @@ func (s *selection) selectGroup(shares []*share) {
 	}
 
 	var all extent
+	var selected []*commandShare // only for passes
 	steps := map[uint32]bool{}
 	first := shares[0]
 	takesAll := s.only != nil && len(s.req.Except) == 0 // a shard without a share has only expiries
@@ -196,12 +222,15 @@ func (s *selection) selectGroup(shares []*share) {
 	frames := make([][]uint64, len(shares))
 	for i, g := range shares {
 		cut = cut || g.cut
-		for _, c := range g.commands {
+		for k := range g.commands {
+			c := &g.commands[k]
 			if len(c.frames) == 0 || s.pattern != nil && met[c.step] != s.pattern.Parts() {
 				cut = true
 				continue
 			}
-			all.add(c.extent)
+			if all.add(c.extent); s.passes != nil {
+				selected = append(selected, c)
+			}
 			c.conn.addSelected(c.count, len(c.frames))
 			steps[c.step], frames[i] = true, append(frames[i], c.frames...)
 		}
@@ -220,9 +249,10 @@ func (s *selection) selectGroup(shares []*share) {
 	if cut && len(steps) > 0 {
 		s.cutGroups++
 	}
-	if !whole || s.req.Partial {
+	if !whole || s.req.Partial || !s.passes.takes(s, selected) {
 		return
 	}
+	s.take([]byte(all.key.key), spanBytes*int64(len(shares)))
 	tx := &transaction{order: first.order}
 	for i, g := range shares {
 		if len(frames[i]) > 0 {

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"runtime"
 	"slices"
@@ -19,14 +20,15 @@ import (
 	"github.com/kevydb/kevy/internal/history/past"
 	"github.com/kevydb/kevy/internal/history/predecessor"
 	"github.com/kevydb/kevy/internal/history/undo/rules"
+	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/log"
 )
 
 // Host is the server or embedded store that an undo runs in.
 type Host struct {
 	*past.Past
-	// Spare returns an error if the process can't spare so many bytes beside its keys. It may be nil.
-	Spare func(bytes int64) error
+	// Memory has the memory that the process can spare beside its keys. nil means no limit.
+	Memory *spare.Account
 	// Permit returns an error if the caller has lost the permission since the undo was sent. It is
 	// asked when the log has been read, and before each group. It may be nil.
 	Permit func() error
@@ -107,8 +109,6 @@ func (u *Undoer) Undo(ctx context.Context, host Host, req Request, t *engine.Tic
 	r.begin("searching", 0)
 	u.running.Store(r)
 	defer u.running.Store(nil)
-	defer r.closeArchive()
-	defer func() { releaseAll(r.replays) }()
 
 	if req.WriteTo != nil {
 		if err := r.connect(); err != nil {
@@ -118,16 +118,12 @@ func (u *Undoer) Undo(ctx context.Context, host Host, req Request, t *engine.Tic
 	}
 
 	// In a cluster it is normal that only some groups have matching changes.
-	err := r.prepareAndExplain()
+	err := host.Memory.Run(ctx, spare.Undo, r.undo)
 	if none, ok := errors.AsType[noMatchError](err); ok && r.result.Slots != nil {
 		r.result.NoMatch = string(none)
 		return &r.result, nil
 	}
-	if err != nil {
-		return nil, err
-	}
-	r.report = newReport(&r.result, &r.req)
-	if err = r.write(); errors.Is(err, engine.ErrSlotGone) {
+	if errors.Is(err, engine.ErrSlotGone) {
 		err = predecessor.ErrMoved
 	}
 	if err != nil && r.result.Evicted > 0 {
@@ -160,29 +156,43 @@ func errNoID(id string) error {
 // run is one undo.
 type run struct {
 	Host
-	ctx       context.Context
+	ctx       context.Context // of the present pass
+	claim     *spare.Claim
 	req       Request
 	ticket    *engine.Ticket
 	remote    Remote // nil: the undo is written into the store
 	result    Result
 	report    *report           // fills in the result while keys are written
-	onlyPaths []*rules.OnlyPath // see examinePaths
-	memory    rules.Memory
-	plans     slab.Of[keyPlan]
+	onlyPaths []*rules.OnlyPath // those of the request that no other one covers
+	examined  examination
+	last      *lastSearch
+	legs      uint64  // how many have been built
+	rewindMS  int64   // if not 0, the replays begin before this time; see prepareRewinding
+	passes    *passes // nil while the undo tries all keys at once
 
-	dir          *log.Dir
+	dir     *log.Dir
+	closers []func() // see closeArchive
+	prepared
+
+	phase atomic.Pointer[phase]
+}
+
+// prepared is what prepare finds, for the keys of one pass.
+type prepared struct {
 	replays      []*replay // of the shards where something matches
 	transactions []*transaction
 	decisions    []rules.Transaction // at the numbers of the transactions
+	tiedBytes    int64               // about the memory for the plans of their keys
+	tiedKey      []byte              // one of these keys
 	writers      writers
 	uncounted    bool // see selection
-	last         *lastSearch
-	legs         uint64   // how many have been built
-	rewindMS     int64    // if not 0, the replays begin before this time; see prepareRewinding
-	closers      []func() // see closeArchive
 
-	phase  atomic.Pointer[phase]
-	copied atomic.Int64 // bytes of the keys that the replays have built
+	cutTransactions int64
+	cutFlush        bool
+	firstMS, lastMS int64 // of the matching frames
+
+	memory rules.Memory
+	plans  slab.Of[keyPlan]
 }
 
 // phase is a stage of a run's progress.
@@ -192,16 +202,48 @@ type phase struct {
 	done  atomic.Int64
 }
 
-// begin starts a phase.
-func (r *run) begin(name string, total int64) { r.phase.Store(&phase{name: name, total: total}) }
+// begin starts a phase. Passes have phases of their own, so that the user sees one job.
+func (r *run) begin(name string, total int64) {
+	if r.passes == nil {
+		r.phase.Store(&phase{name: name, total: total})
+	}
+}
 
-// advance counts frames or keys of the present phase.
-func (r *run) advance(n int64) { r.phase.Load().done.Add(n) }
+// countFrames counts progress, unless the phase is that of writing.
+func (r *run) countFrames(n int64) {
+	if now := r.phase.Load(); now.name != "writing" {
+		now.done.Add(n)
+	}
+}
+
+// countKeys counts progress in the phase of writing.
+func (r *run) countKeys(n int64) {
+	if now := r.phase.Load(); now.name == "writing" {
+		now.done.Add(n)
+	}
+}
+
+// atOnce undoes all keys in one pass.
+func (r *run) atOnce() error {
+	if err := r.prepareAndExplain(); err != nil {
+		return err
+	}
+	grow, err := r.inspect()
+	if err == nil {
+		err = r.approve(r.tracked(), grow)
+	}
+	if err != nil {
+		return err
+	}
+	r.begin("writing", r.tracked())
+	return r.write(grow)
+}
 
 // prepareAndExplain calls prepare, and adds the writers to the result.
 func (r *run) prepareAndExplain() error {
 	err := r.prepare()
 	r.writers.explain(&r.req, &r.result)
+	r.result.CutTransactions, r.result.CutFlush = r.cutTransactions, r.cutFlush
 
 	// A name seems to match nobody. Only the frames can confirm that, and tell who has written
 	// instead.
@@ -235,24 +277,29 @@ func (r *run) prepare() (err error) {
 		return err
 	})
 
-	// If nothing matches, the reason may be a prefix that was meant as a pattern.
-	if r.tracked() > 0 || (err != nil && !errors.Is(err, history.ErrNoPoint)) {
+	if r.passes != nil || r.tracked() > 0 || (err != nil && !errors.Is(err, history.ErrNoPoint)) {
 		return err
 	}
+	return cmp.Or(r.checkPrefixes(), err)
+}
+
+// checkPrefixes is for an undo that has found nothing. The reason may be a prefix that was meant as
+// a pattern.
+func (r *run) checkPrefixes() error {
 	for _, prefix := range r.req.Prefixes {
 		if wrong := history.CheckPrefix(r.Engine, r.req.DB, prefix); wrong != nil {
 			return noMatchError(wrong.Error())
 		}
 	}
-	return err
+	return nil
 }
 
 // prepareRewinding calls prepare, and again with replays that begin earlier as long as that is
 // needed. Earlier undos may have taken back changes that are older than the first matching one, and
 // a key's history is read without these.
 func (r *run) prepareRewinding(src *source, prepare func(*source) error) error {
-	r.rewindMS = 0
-	for works, last := int64(0), false; ; {
+	works, last := r.passes.rewound()
+	for r.rewindMS = works; ; {
 		err := prepare(src)
 		if r.rewindMS != works && errors.Is(err, history.ErrNoPoint) && !src.isPartial() {
 			// That history is gone. The writes of those undos count as somebody else's.
@@ -264,9 +311,9 @@ func (r *run) prepareRewinding(src *source, prepare func(*source) error) error {
 			return err
 		}
 
-		lacksMS := r.survey()
-		if last || rules.Earlier(lacksMS, r.rewindMS) == r.rewindMS {
-			return nil
+		lacksMS, err := r.survey()
+		if err != nil || last || rules.Earlier(lacksMS, r.rewindMS) == r.rewindMS {
+			return err
 		}
 		r.release()
 		works, r.rewindMS = r.rewindMS, lacksMS
@@ -279,11 +326,18 @@ func (r *run) prepareSpan(src *source) error {
 	if err != nil {
 		return err
 	}
-	r.result.setSpan(&since, &until, r.Engine.Now())
+	if r.passes == nil {
+		r.result.setSpan(&since, &until, r.Engine.Now())
+	}
 	if err := r.replay(src, since.Cursors, until.Cursors); err != nil {
 		return err
 	}
-	if r.req.ID != "" && r.tracked() == 0 {
+	return r.checkID()
+}
+
+// checkID returns an error if the request names an undo of which nothing was found.
+func (r *run) checkID() error {
+	if r.req.ID != "" && r.passes == nil && r.tracked() == 0 {
 		return errNoID(r.req.ID)
 	}
 	return nil
@@ -303,12 +357,9 @@ func (r *run) prepareNewest(src *source) error {
 		if err != nil {
 			return err
 		}
-		if err := r.replay(src, before.Cursors, after); err != nil {
+		r.result.setCommand(&before, after)
+		if err := r.replay(src, before.Cursors, after); err != nil || r.tracked() > 0 {
 			return err
-		}
-		if r.tracked() > 0 {
-			r.result.setCommand(&before, after)
-			return nil
 		}
 
 		// It was a flush without keys to delete.
@@ -353,11 +404,15 @@ func (r *run) build(src *source, l *leg) (replays []*replay, err error) {
 		selections[i] = newSelection(r, i, l)
 	}
 	search := func() error {
-		defer joinShares(selections)
-		return eachShard(len(l.from), func(i int) error { return selections[i].read(src, l.from[i], l.to[i]) })
+		read := func(i int) error { return selections[i].read(src, l.from[i], l.to[i]) }
+		if r.passes != nil {
+			return r.passes.search(selections, read)
+		}
+		defer joinShares(selections, math.MaxUint64)
+		return eachShard(len(l.from), read)
 	}
 	remember := r.last.recall(src, selections)
-	if err = search(); err == nil {
+	if err = search(); err == nil && r.passes.searchesAll() {
 		remember()
 	}
 	if err == nil && r.req.Whole && slices.ContainsFunc(selections, (*selection).isCut) {
@@ -369,7 +424,7 @@ func (r *run) build(src *source, l *leg) (replays []*replay, err error) {
 	for _, s := range selections {
 		r.writers.add(s.writers)
 		r.uncounted = r.uncounted || s.uncounted
-		if len(s.matching) == 0 && len(l.inherited) == 0 {
+		if !s.hasKeys(src) && len(l.inherited) == 0 {
 			s.release()
 			continue
 		}
@@ -400,10 +455,10 @@ func catchUpAll(replays []*replay, src *source, inherited []*replay) error {
 		if err := p.scan(src); err != nil {
 			return err
 		}
-		return p.catchUp(p.grown)
+		return p.catchUp(p.step)
 	})
 	for _, p := range replays {
-		p.result.FirstMS, p.result.LastMS = rules.Earlier(p.result.FirstMS, p.firstMS), max(p.result.LastMS, p.lastMS)
+		p.run.firstMS, p.run.lastMS = rules.Earlier(p.run.firstMS, p.firstMS), max(p.run.lastMS, p.lastMS)
 	}
 	return err
 }
@@ -440,10 +495,8 @@ func trackedBy(replays []*replay) (n int64) {
 // release frees the replays, and forgets what they have found.
 func (r *run) release() {
 	releaseAll(r.replays)
-	r.replays, r.transactions, r.writers, r.result.CutTransactions = nil, nil, writers{}, 0
-	r.result.FirstMS, r.result.LastMS = 0, 0
-	r.result.CutFlush = false
-	r.copied.Store(0)
+	r.prepared = prepared{writers: writers{}}
+	r.claim.Free()
 }
 
 func releaseAll(replays []*replay) {
@@ -457,6 +510,6 @@ const progressStep = 4096
 
 // step counts progress. It returns an error if the undo is to end.
 func (r *run) step() error {
-	r.advance(progressStep)
+	r.countFrames(progressStep)
 	return context.Cause(r.ctx)
 }

@@ -213,7 +213,7 @@ func TestEarlierFlush(t *testing.T) {
 
 	var folded []string
 	only := func(e *effect.Effect) bool { folded = append(folded, fmt.Sprintf("%s", e.Args)); return true }
-	keys, err := h.BuildShard(0, tails[0], history.Wanted{}, only, func(int64, int64) error { return nil })
+	keys, err := h.BuildShard(0, tails[0], history.Wanted{}, only, func(int64) {})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,24 +13,10 @@ import (
 	"github.com/kevydb/kevy/state"
 )
 
-// write takes the matching changes back. In a dry run it only fills in the result.
-func (r *run) write() error {
-	if err := r.examine(); err != nil {
-		return err
-	}
-	grow, err := r.measure()
-	if err != nil {
-		return err
-	}
-	if err := r.checkRemote(); err != nil {
-		return err
-	}
-	keys := r.tracked()
-	if !r.req.DryRun && keys > 0 {
-		// Without the names of their author, the frames could not be found by the ID.
-		if err := cmp.Or(r.Fits(grow), r.spare(grow), r.dir.AllowAuthors()); err != nil {
-			return err
-		}
+// write takes the matching changes of a pass back. They make the keys grow by about so many bytes.
+// In a dry run it only fills in the result.
+func (r *run) write(grow int64) error {
+	if !r.req.DryRun && r.tracked() > 0 {
 		defer r.Engine.Burst(log.OneShard(r.Engine.Shards()) - 1)()
 	}
 	caller := r.ticket.Author
@@ -41,7 +27,6 @@ func (r *run) write() error {
 
 	// Transactions need the replays of all their shards. After them, each replay is freed when its
 	// keys are written.
-	r.begin("writing", keys)
 	if r.remote != nil && !r.req.DryRun {
 		return w.writeRemote()
 	}
@@ -233,7 +218,7 @@ func (w *writer) finish(plans []*keyPlan) error {
 		delete(k.d.continued, string(k.key))
 		err := k.Release()
 		if last && err == nil {
-			w.advance(1)
+			w.countKeys(1)
 			err = w.forget(k.keyRef)
 		}
 		if err != nil {
@@ -318,7 +303,7 @@ func (w *writer) prefetchLive(p *replay, d *database) {
 // the shards are locked.
 func (w *writer) admit(replays []*replay) error {
 	w.ticket.Author = w.evictor
-	err := w.Admit(w.ctx, w.adds, w.ticket)
+	err := cmp.Or(w.claim.Check(), w.Admit(w.ctx, w.adds, w.ticket))
 	w.ticket.Author = w.author
 	if err != nil {
 		return err

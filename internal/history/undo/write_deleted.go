@@ -86,7 +86,7 @@ func (w *writer) restoreKey(p *replay, d *database, entry state.Entry, hash uint
 	if hasExpiredFields(former, now) {
 		return false, d.openTimeline(key)
 	}
-	w.advance(1)
+	w.countKeys(1)
 	if err := d.markRestored(former); err != nil || rules.Passed(former.TTL(), now) {
 		return false, err
 	}
@@ -162,6 +162,6 @@ func (w *writer) restoreLarge(p *replay, d *database, former rules.Key) error {
 		return err
 	}
 	w.report.addRestored(db, former)
-	w.advance(1)
+	w.countKeys(1)
 	return errors.Join(d.markRestored(former), w.settle())
 }

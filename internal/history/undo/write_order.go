@@ -7,7 +7,7 @@ import (
 	"github.com/kevydb/kevy/state"
 )
 
-// round is one of the two passes over all shards that write the keys outside transactions.
+// round is one of the two walks over all shards that write the keys outside transactions.
 //
 // Clients see each group at once. BullMQ keeps a job's data in a hash, and the job's id in a list.
 // If the list came back first, a worker would take the id, find no data, and lose the job.
@@ -97,6 +97,56 @@ func (p *replay) writeRound(to destination, d *database, now round) error {
 	for plans := range p.plansOf(d, to.stepKeys(), due) {
 		if err := to.takeBackKeys(p, plans); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// isLate reports whether a key waits until all passes have written the others. These are the keys
+// of indexRound. Those of transactions come first, as they do in one pass.
+func (k keyRef) isLate() bool {
+	if roundOf(rules.Lookup(k.d.Former, k.key)) != indexRound {
+		return false
+	}
+	var c rules.Change
+	for rest := k.d.timelines.packed(k.key); len(rest) > 0; {
+		k.d.args.Reset()
+		if rest = c.Unpack(rest, k.key, &k.d.args); c.Transaction != 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// keepOnly ends the tracking of the keys that are late, or of all others.
+func (r *run) keepOnly(late bool) error {
+	if late {
+		r.transactions = nil
+	}
+	return r.eachTracked(func(k keyRef) error {
+		if k.isLate() == late {
+			return nil
+		}
+		return k.d.forget(k.key)
+	})
+}
+
+// eachTracked calls f with each tracked key. f may end the tracking of that key.
+func (r *run) eachTracked(f func(keyRef) error) error {
+	for _, p := range r.replays {
+		for _, d := range p.databases {
+			err := d.timelines.eachKey(func(key []byte) error { return f(keyRef{p, d, key}) })
+			if err == nil && d.flush != nil {
+				err = eachKey(d.Former, nil, func(key []byte) error {
+					if d.timelines.has(key) {
+						return nil
+					}
+					return f(keyRef{p, d, key})
+				})
+			}
+			if err != nil {
+				return err
+			}
 		}
 	}
 	return nil

@@ -181,7 +181,7 @@ func buildKeys(h *history.History, shard int, at log.Cursor, keys map[engine.DBK
 	only := func(e *effect.Effect) bool {
 		return e.Op.Keys() != effect.Keyless && e.Restrict(func(key []byte) bool { return names[string(key)] })
 	}
-	return h.BuildShard(shard, at, history.Wanted{}, only, func(int64, int64) error { return nil })
+	return h.BuildShard(shard, at, history.Wanted{}, only, func(int64) {})
 }
 
 // eachChange calls visit with what the frames between two cursors do to each key.

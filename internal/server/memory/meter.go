@@ -32,7 +32,7 @@ type Options struct {
 type Meter struct {
 	opt   Options
 	eng   *engine.Engine
-	total int64         // see Total
+	total int64         // the memory of the machine, or the limit of the control group if that is less
 	kick  chan struct{} // wakes Run
 
 	limit   atomic.Int64 // maxmemory, 0 for none
@@ -140,10 +140,6 @@ func (m *Meter) KeyLimit() (bytes int64, ok bool) {
 	}
 	return limit - startup - m.scripts() - m.clients.Load(), limit > 0
 }
-
-// Total returns the memory of the machine, or the limit of the control group if that is less. It
-// returns 0 if neither is known.
-func (m *Meter) Total() int64 { return m.total }
 
 // Free returns how much more memory the machine and the control group allow the process. ok is
 // false if that is not known.

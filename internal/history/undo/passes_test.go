@@ -1,0 +1,132 @@
+package undo
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/spare"
+	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/state"
+)
+
+var passSeed = flag.Uint64("pass.seed", 0, "the first history of TestPassesChangeNoResult")
+
+// keys describes the keys of all databases, with their TTLs.
+func (s *randomStore) keys() string {
+	h, err := history.Live(s.t.Context(), s.engine)
+	s.must(err)
+	now, err := h.Build(history.Latest(), nil, nil)
+	s.must(err)
+	defer now.Release()
+	s.must(now.Expire(s.nowMS.Load()))
+
+	var text strings.Builder
+	for db := range s.engine.Databases() {
+		for _, shard := range now.Shards {
+			ks := shard.In(db)
+			ks.AscendFrom(nil, func(e state.Entry) bool {
+				ms, _ := e.Deadline()
+				fmt.Fprintf(&text, "%d %s %x %d\n", db, e.Key(), e.Digest(), ms)
+				return true
+			})
+		}
+	}
+	return text.String()
+}
+
+// outcome runs an undo, and returns its result as text. The points are left out, because passes log
+// the same changes at other cursors.
+func (s *randomStore) outcome(q Request) string {
+	result, err := s.undo(s.t.Context(), &s.undoer, q)
+	if err != nil {
+		return err.Error()
+	}
+	if !q.DryRun {
+		s.undos = append(s.undos, result.ID)
+	}
+	result.Since, result.Until = "", ""
+	text, err := json.Marshal(result)
+	s.must(err)
+	return string(text)
+}
+
+// largerRequest returns a random request that likely changes several keys. It leaves out the large
+// ones of seal, which fit no pass.
+func (s *randomStore) largerRequest() (q Request) {
+	for range 4 {
+		q = s.request()
+		q.Except = append(q.Except, []byte("pad:"))
+		plan := q
+		plan.DryRun = true
+		if result, err := s.undo(s.t.Context(), new(Undoer), plan); err == nil && result.Keys > 2 {
+			break
+		}
+	}
+	return q
+}
+
+// TestPassesChangeNoResult gives two stores the same history, and one of them hardly any memory.
+// Plans, results and keys must be the same, unless the undo is refused and changes nothing.
+func TestPassesChangeNoResult(t *testing.T) {
+	histories := uint64(15)
+	if tier.InFull(t) {
+		histories = 20_000
+	} else if tier.All(t) {
+		histories = 200
+	}
+	var divided, refused uint64
+	for seed := *passSeed; seed < *passSeed+histories && !t.Failed(); seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			var stores [2]*randomStore
+			for i := range stores {
+				stores[i] = &randomStore{Rand: rand.New(rand.NewPCG(seed, 1)), t: t}
+				stores[i].fillHistory()
+			}
+			ample, tight := stores[0], stores[1]
+
+			// The second undo reads the records that the passes of the first one have left.
+			for round := 0; round < 2 && !t.Failed(); round++ {
+				q := ample.largerRequest()
+				q.Partial, q.ByField = ample.IntN(2) == 0, q.OnConflict == Merge && ample.IntN(2) == 0
+				q.NewID = fmt.Sprintf("%d-%04x", ample.nowMS.Load(), len(ample.undos))
+				tight.memory, tight.divided = spare.Fixed(2500<<ample.IntN(4)+ample.Int64N(2000)), false
+				if !compareInPasses(ample, tight, q) {
+					refused++
+					return
+				}
+				if tight.divided {
+					divided++
+				}
+			}
+		})
+	}
+	if t.Logf("%d undos in passes, %d refused", divided, refused); divided < histories/10 {
+		t.Error("too few undos have taken passes")
+	}
+}
+
+// compareInPasses plans and runs an undo in both stores. It returns false if that was refused.
+func compareInPasses(ample, tight *randomStore, q Request) bool {
+	t, before := ample.t, tight.keys()
+	for _, q.DryRun = range []bool{true, false} {
+		got := tight.outcome(q)
+		if strings.HasPrefix(got, "OOM") {
+			if !strings.Contains(got, "Nothing was changed") || tight.keys() != before {
+				t.Errorf("the refusal has changed keys, or may have: %s", got)
+			}
+			return false
+		}
+		if want := ample.outcome(q); got != want {
+			t.Fatalf("%s since %v until %v:\n got %s\nwant %s", q.conditions(), q.Since, q.Until, got, want)
+		}
+	}
+	if got, want := tight.keys(), ample.keys(); got != want {
+		t.Fatalf("%s: the keys are\n%swant\n%s", q.conditions(), got, want)
+	}
+	return true
+}
