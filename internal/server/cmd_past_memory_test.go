@@ -33,7 +33,8 @@ func startAccident(t *testing.T, room int64, shards string) *accident {
 
 	a.want("CLIENT SETNAME bad", "+OK")
 	a.each("SET s:# bad"+text, "DEL h:#", "LPOP l:#")
-	a.want("CLIENT SETNAME admin", "+OK")
+	moment() // shards have no order within a millisecond
+	a.all("UNLINK s:0", "CLIENT SETNAME admin")
 	return a
 }
 
@@ -58,7 +59,7 @@ func TestPastInPasses(t *testing.T) {
 	for _, shards := range []string{"1", "3"} {
 		a, ample := startAccident(t, 100<<10, shards), startAccident(t, 0, shards)
 		for _, line := range []string{
-			"PAST.AT THEN DBSIZE", "PAST.AT latest DBSIZE", "PAST.AT before:DEL DBSIZE", "PAST.AT THEN PREFIX.STATS h:",
+			"PAST.AT THEN DBSIZE", "PAST.AT latest DBSIZE", "PAST.AT before:UNLINK DBSIZE", "PAST.AT THEN PREFIX.STATS h:",
 			"PAST.AT THEN PREFIX.DIGEST s:", "PAST.AT THEN KEYS *:1*", "PAST.AT THEN SCAN x",
 			"PAST.AT THEN SCAN 0 MATCH *7 COUNT 5000", "PAST.AT THEN SCAN 0 TYPE list COUNT 5000",
 			"PAST.DIFF THEN latest COUNT 150 PARTS 2", "PAST.DIFF THEN latest PREFIX s:1",
