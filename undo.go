@@ -58,6 +58,9 @@ type Undo struct {
 	OnlyFields []string
 	// Partial undoes commands and transactions part by part, also if some of their parts stay.
 	Partial bool
+	// Evict makes room as any write does, if the keys do not fit Config.MaxMemory: it evicts keys with
+	// a TTL. Without it, or if these are too few, such an undo is refused and changes nothing.
+	Evict bool
 	// Count is the length of each list in the result. 0 means 20, and -1 means no limit.
 	Count int
 	// DryRun reports what would change, and changes nothing. It also works on a replica.
@@ -106,6 +109,12 @@ type UndoResult struct {
 	// with the most keys first. Without ByField, the counts of over 1,000 keys come from a sample.
 	Paths        []UndoPath
 	PathsSampled bool
+
+	// With Undo.Evict, ToEvict and ToEvictBytes estimate what has to go, also in a dry run. Evicted
+	// counts the keys that have gone, and OwnEvicted those of them that the undo has selected.
+	ToEvict, ToEvictBytes int64
+	Evicted, OwnEvicted   int64
+	FirstOwnEvicted       []UndoPart // whole keys, without values
 
 	// UnknownNames are the clients and users that match nobody who has written in the span. If there
 	// are any, Writers has those who did, with the most changes first.
@@ -214,7 +223,7 @@ func (u *Undo) request(db int) (req undo.Request, err error) {
 	req = undo.Request{
 		Clients: withName(u.Clients, u.Client), Users: withName(u.Users, u.User), ID: u.ID,
 		Unnamed: u.Unnamed, DB: db, Whole: u.Whole, ByField: u.ByField,
-		OnConflict: undo.Policy(u.OnConflict), Partial: u.Partial, Count: u.Count, DryRun: u.DryRun,
+		OnConflict: undo.Policy(u.OnConflict), Partial: u.Partial, Count: u.Count, DryRun: u.DryRun, Evict: u.Evict,
 	}
 	req.SetKeys(withName(u.Prefixes, u.Prefix), u.Keys, u.ExceptPrefixes)
 	if err := req.SetOrigin(u.Addresses, u.Cause); err != nil {
@@ -256,6 +265,10 @@ func undoResult(r *undo.Result) *UndoResult {
 		FirstKeys: undoParts(r.FirstKeys), FirstConflicts: undoParts(r.FirstConflicts),
 		FirstOverwritten: undoParts(r.FirstOverwritten), FirstCollisions: undoParts(r.FirstCollisions),
 		UnknownNames: r.UnknownNames, PathsSampled: r.PathsSampled,
+		ToEvict: r.ToEvict, ToEvictBytes: r.ToEvictBytes, Evicted: r.Evicted, OwnEvicted: r.OwnEvicted,
+	}
+	for _, k := range r.FirstOwnEvicted {
+		result.FirstOwnEvicted = append(result.FirstOwnEvicted, UndoPart{DB: k.DB, Key: k.Key, Kind: "key"})
 	}
 	for _, p := range r.Paths {
 		result.Paths = append(result.Paths, UndoPath(p))

@@ -2,6 +2,8 @@ package kevy_test
 
 import (
 	"errors"
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/kevydb/kevy"
@@ -96,5 +98,33 @@ func TestUndo(t *testing.T) {
 	}
 	if _, err := s.Undo(t.Context(), kevy.Undo{}); err == nil {
 		t.Error("an undo without a selection was accepted")
+	}
+}
+
+func TestUndoEvict(t *testing.T) {
+	cfg := kevy.DefaultConfig().WithDir(t.TempDir())
+	cfg.MaxMemory = 1 << 20
+	s, value := open(t, cfg), make([]byte, 1000)
+	do := func(args ...any) {
+		if _, err := s.Do(args...); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for i := range 300 {
+		do("SET", fmt.Sprint("item:", i), value)
+	}
+	do("FLUSHALL")
+	for i := range 1500 {
+		do("SET", fmt.Sprint("page:", i), value, "EX", 9000)
+	}
+
+	which := kevy.Undo{Command: "FLUSHALL"}
+	if _, err := s.Undo(t.Context(), which); err == nil || !strings.HasPrefix(err.Error(), "OOM") {
+		t.Fatalf("without Evict: %v", err)
+	}
+	which.Evict = true
+	r, err := s.Undo(t.Context(), which)
+	if err != nil || r.Keys != 300 || r.ToEvict < 250 || r.Evicted < 250 || r.OwnEvicted != 0 {
+		t.Errorf("%+v, %v", r, err)
 	}
 }

@@ -36,6 +36,7 @@ An application that saves whole objects writes a bad value again with each save.
 such fields of JSON objects and hashes too, and keeps those that others have really changed.
 If a deploy has spoiled one field and has also done good work, --only-field .price repairs only that
 field. The plan counts the changes by path.
+An undo that does not fit maxmemory is refused. With --evict it makes room by maxmemory-policy.
 The server finishes an undo even if this command is interrupted. --user is a filter; --login-user logs in.
 In a cluster --addr is any node, and all replica groups undo their part, each by itself.
 If --addr is a replica of kevy, the undo runs on its primary.
@@ -106,6 +107,7 @@ func defineUndo(t *tool) (check func() error, run func() int) {
 	t.flags.StringArrayVar(&q.onlyFields, "only-field", nil,
 		"repair only this `path` of hashes and JSON objects, such as .price; can be repeated")
 	t.flags.BoolVar(&q.partial, "partial", false, "also undo a transaction in part, if its other parts are conflicts")
+	t.flags.BoolVar(&q.evict, "evict", false, "make room by maxmemory-policy, if the keys do not fit maxmemory")
 	t.flags.BoolVar(&u.dryRun, "dry-run", false, "only show what would change")
 	t.flags.BoolVarP(&u.yes, "yes", "y", false, "do not ask")
 	u.defineWriteTo()
@@ -143,6 +145,8 @@ func (u *undoTool) check() (err error) {
 		return fmt.Errorf("--on-conflict %q: want keep, merge or overwrite", u.value("on-conflict"))
 	case q.byField && q.onConflict != mergeConflicts:
 		return fmt.Errorf("%s is a merge, so it does not go with --on-conflict %s", byField, q.onConflict)
+	case q.evict && u.flags.Changed("write-to"):
+		return errors.New("--evict does not go with --write-to, because kevy can't tell what Redis would evict")
 	case !selects && !picks:
 		return errors.New("say which changes to undo, with --since, --command or --id; kevy history finds them")
 	case u.json && !u.yes && !u.dryRun:
@@ -234,7 +238,11 @@ func (u *undoTool) run() int {
 	if u.redis.lacksFlag() {
 		return u.fail(u.errLacksWriteTo())
 	}
+	planned := u.sameSpan() // afterwards a cluster's span is that of the groups that have succeeded
 	result, err := target.apply()
+	if err != nil {
+		err = u.adviseEvict(err, planned)
+	}
 	if result == nil {
 		return u.fail(err)
 	}

@@ -29,7 +29,9 @@ func (u *undoTool) noteEarlierFlushes(c *client.Conn, plan *undoReply) {
 	since, err := seriesBefore(c, plan.Since)
 	var all *undoReply
 	if since != "" {
-		all, err = u.request.with("since", since).with("until", plan.UntilCursors).send(c, true)
+		wider := u.request.with("since", since).with("until", plan.UntilCursors)
+		wider.evict = false // only the keys are counted, whether or not there is room for them
+		all, err = wider.send(c, true)
 	}
 	switch {
 	case err != nil:

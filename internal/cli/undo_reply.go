@@ -8,6 +8,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/respmap"
 	"github.com/kevydb/kevy/internal/history/activity"
+	"github.com/kevydb/kevy/internal/history/past"
 	"github.com/kevydb/kevy/internal/history/undo"
 	"github.com/kevydb/kevy/internal/history/undo/rules"
 )
@@ -72,6 +73,7 @@ func sumOfReports(reports []*undoReply) undoReply {
 	for _, parts := range [][]undo.Part{sum.FirstKeys, sum.FirstConflicts, sum.FirstOverwritten, sum.FirstCollisions} {
 		slices.SortStableFunc(parts, func(a, b undo.Part) int { return cmp.Or(a.DB-b.DB, cmp.Compare(a.Key, b.Key)) })
 	}
+	slices.SortFunc(sum.FirstOwnEvicted, past.KeyName.Compare)
 	return sum
 }
 
@@ -104,6 +106,11 @@ func (r *undoReply) add(other *undoReply) {
 	r.PathsSampled = r.PathsSampled || other.PathsSampled
 	r.NotJSON += other.NotJSON
 	r.Outlived += other.Outlived
+	r.Evicted += other.Evicted
+	r.ToEvict += other.ToEvict
+	r.ToEvictBytes += other.ToEvictBytes
+	r.OwnEvicted += other.OwnEvicted
+	r.FirstOwnEvicted = append(r.FirstOwnEvicted, other.FirstOwnEvicted...)
 	r.Superseded += other.Superseded
 	r.LostInCopy += other.LostInCopy
 	r.Returned += other.Returned

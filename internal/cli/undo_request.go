@@ -60,6 +60,7 @@ type undoRequest struct {
 	byField    bool     // it counts only in a merge
 	onlyFields []string // they need byField
 	partial    bool
+	evict      bool
 	writeTo    []string // WRITETO and its companions, with their values
 }
 
@@ -85,6 +86,9 @@ func (q undoRequest) flags(more ...string) (words []string) {
 		} else if values, given := q.lists[s.option]; given {
 			words = appendOption(words, "--"+s.flag, values)
 		}
+	}
+	if q.evict {
+		more = append(more, "--evict")
 	}
 	if q.onlyFields != nil {
 		return append(appendOption(words, "--only-field", q.onlyFields), more...)
@@ -139,6 +143,9 @@ func (q undoRequest) args(dry bool) []string {
 	if q.partial {
 		args = append(args, "PARTIAL")
 	}
+	if q.evict {
+		args = append(args, "EVICT")
+	}
 	if dry {
 		args = append(args, "DRYRUN")
 	}
@@ -170,7 +177,7 @@ var newerOptions = map[string]string{
 	"WRITETO": "--write-to", "WHOLE": "--whole", "BYFIELD": "--by-field", "ONLYFIELD": "--only-field",
 	"ONCONFLICT": "--on-conflict", "PARTIAL": "--partial", "CLIENT": "a repeated --client", "USER": "a repeated --user",
 	"ADDR": "--client-addr", "UNNAMED": "--unnamed", "EXACT": "--exact", "cause": "--cause", "EXCEPT": "--except-prefix",
-	"PREFIX": "a repeated --prefix", "KEY": "a repeated --only-key",
+	"PREFIX": "a repeated --prefix", "KEY": "a repeated --only-key", "EVICT": "--evict",
 }
 
 // ask sends a request to one server. With --json, the reply has every conflict.

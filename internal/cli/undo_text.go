@@ -59,6 +59,7 @@ func (u *undoTool) planText(plan undoAnswer, last bool) []byte {
 	t.prefixes()
 	t.paths()
 	t.remarks(u.request.onConflict)
+	t.toEvict()
 	if t.oldServer {
 		t.WriteString("\n" + oldServerNote)
 	} else if t.Returned > 0 {
@@ -96,7 +97,9 @@ func (u *undoTool) resultText(result undoAnswer) []byte {
 		}
 		t.printf("To take this back: %s\n", u.commandLine(back...))
 	}
-	if t.Evicted > 0 {
+	if u.request.evict {
+		t.evicted()
+	} else if t.Evicted > 0 {
 		t.printf("Redis has evicted %s meanwhile, because it is at its maxmemory.\n", counted(t.Evicted, "key"))
 	}
 	if t.Collisions > 0 {

@@ -9,7 +9,7 @@ import (
 // RestoreOption returns the option of PAST.RESTORE that a word is, in lower case, or "". Other
 // spellings of DRYRUN count too: taken for a key, such a word would let a dry run write.
 func RestoreOption(word []byte) string {
-	for _, option := range []string{"missing", "alldbs", "inparts"} {
+	for _, option := range []string{"missing", "alldbs", "inparts", "evict"} {
 		if equalFold(word, option) {
 			return option
 		}
@@ -67,7 +67,7 @@ var (
 		"writeto", "writeuser", "writepassword",
 	}
 	undoLists = []string{"client", "user", "addr", "prefix", "key", "except", "onlyfield"}
-	undoFlags = []string{"partial", "whole", "exact", "unnamed", "aftercopy", "byfield"}
+	undoFlags = []string{"partial", "whole", "exact", "unnamed", "aftercopy", "byfield", "evict"}
 
 	undoOptions = slices.Concat(undoSingles, undoLists)
 )

@@ -132,7 +132,8 @@
 //
 // A large group needs memory for its frames and its values. Staged values do not count as used, so
 // they evict nothing. The group is refused as soon as they exceed the room below Host.KeyLimit plus
-// what it replaces, or the machine runs short (large_memory.go).
+// what it replaces, or the machine runs short (large_memory.go). A repair that may evict sets
+// LargeGroup.MakeRoom instead.
 //
 // # Old values
 //

@@ -53,6 +53,9 @@ type LargeGroup struct {
 	ExpectedKeys int
 	// Admit, if set, does for this group what Host.Admit does for a command.
 	Admit func() error
+	// MakeRoom, if set, is called before Admit with the bytes that the group adds to the keys.
+	// Host.KeyLimit then does not refuse the group. Set it before Commit.
+	MakeRoom func(adds int64) error
 	// Verify, if set, is called at the start of the commit, while the shard locks are held. Its error
 	// refuses the group.
 	Verify func() error

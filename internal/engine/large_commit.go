@@ -45,8 +45,13 @@ func (g *LargeGroup) stageAndCommit() (err error) {
 	return err
 }
 
-// admit calls Admit, if that is set.
+// admit calls MakeRoom and Admit, if they are set.
 func (g *LargeGroup) admit() error {
+	if g.MakeRoom != nil {
+		if err := g.MakeRoom(g.staged() - g.funds.freed); err != nil {
+			return replyError{err}
+		}
+	}
 	if g.Admit != nil {
 		if err := g.Admit(); err != nil {
 			return replyError{err}
@@ -64,6 +69,7 @@ func (g *LargeGroup) build() error {
 		return g.err
 	}
 	g.estimateFreed()
+	g.funds.limited = g.funds.limited && g.MakeRoom == nil
 	for _, p := range g.parts {
 		if err := g.stage(p); err != nil {
 			return err

@@ -12,7 +12,8 @@ type Difference struct {
 	DB  int
 	Key []byte // valid until one of the points is released
 	// Old and New are the bytes of memory that the key takes at the two points. 0: it does not exist.
-	Old, New int
+	Old, New  int
+	OldHasTTL bool
 
 	entry state.Entry // at the second point
 }
@@ -45,6 +46,7 @@ func Differences(db int, a, b *Built, prefix []byte) iter.Seq[Difference] {
 				d.New, d.entry = other.Size(now), now
 			}
 			d.Old = ks.Size(e)
+			_, d.OldHasTTL = e.Deadline()
 			return yield(d)
 		})
 

@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/kevydb/kevy/internal/engine"
@@ -44,8 +43,7 @@ func (srv *Server) fits(grow int64) error {
 		return nil
 	}
 	if free := limit - srv.eng.UsedNow(); grow > free {
-		return fmt.Errorf("OOM the keys need %d more bytes, and maxmemory leaves %d: nothing was changed. "+
-			"Raise maxmemory, or choose fewer keys with PREFIX", grow, max(free, 0))
+		return &past.FullError{Need: grow, Free: max(free, 0)}
 	}
 	return nil
 }

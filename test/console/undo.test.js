@@ -273,3 +273,44 @@ test('a path with markup, whose good value is older than the log', async () => {
   assert.ok((await sendTo(oldServer, ['GET', 'product:1'])).includes(object(450, 9)));
   assert.deepEqual(problems, []);
 });
+
+// fullAfterFlush returns a console and its server, which has 6 MB of a cache after a FLUSHALL of 3 MB.
+async function fullAfterFlush() {
+  const [full] = await start(1, () => ['--maxmemory', '100mb', '--maxmemory-policy', 'volatile-lru']);
+  const value = 'v'.repeat(10000);
+  await sendTo(full, ...each(300, (i) => ['SET', `item:${i}`, value]));
+  await moment();
+  await sendTo(full, ['FLUSHALL']);
+  await moment();
+  for (let n = 0; n < 30; n++) await sendTo(full, ...each(20, (i) => ['SET', `page:${n}:${i}`, value, 'EX', '9000']));
+  const own = await open({}, full);
+  await enter(own);
+  return [own, full];
+}
+
+// evictAsAdvised presses a button that is refused, and again with the option that the refusal names.
+async function evictAsAdvised(own, full, label, result) {
+  // The limit comes last, because the buffers of the page's requests would evict keys, and so leave room.
+  await own.getByRole('button', { name: label }).waitFor();
+  await sendTo(full, ['CONFIG', 'SET', 'maxmemory', '8mb']);
+  await press(label, own);
+  await own.locator('#preview').getByText('Add EVICT').waitFor();
+  await own.getByLabel('Evict keys if memory is full').check();
+  await own.locator('#preview').getByText(/about \d+ keys with .* will be evicted/).waitFor();
+  await press(label, own);
+  await own.getByRole('status').getByText(result).waitFor();
+  assert.deepEqual(problems, []);
+}
+
+test('an undo on a full server', async () => {
+  const [own, full] = await fullAfterFlush();
+  await press('Undo the FLUSHALL…', own);
+  await evictAsAdvised(own, full, 'Undo in 300 keys', /Undone in 300 keys\. \d+ keys were evicted\./);
+});
+
+test('a restore on a full server', async () => {
+  const [own, full] = await fullAfterFlush();
+  await press('Show what it deleted', own);
+  await press('Restore the state before the FLUSHALL…', own);
+  await evictAsAdvised(own, full, 'Restore 300 keys', /300 keys restored\. \d+ keys were evicted\./);
+});

@@ -168,7 +168,7 @@ type RestoreRequest struct {
 }
 
 // Restore reads PAST.RESTORE point KEY key... | KEYS n key... | PREFIX p [MISSING] [ALLDBS]
-// [INPARTS] [DRYRUN]. The caller checks that the client may use the request's databases.
+// [INPARTS] [EVICT] [DRYRUN]. The caller checks that the client may use the request's databases.
 func (c *Client) Restore(args [][]byte) (q RestoreRequest, err error) {
 	args, q.DB = longcopy.CloneArgs(args), c.DB
 	if err := q.parse(args); err != nil {
@@ -212,10 +212,12 @@ func (q *RestoreRequest) parse(args [][]byte) error {
 			q.DB = history.AllDatabases
 		case "inparts":
 			q.InParts = true
+		case "evict":
+			q.Evict = true
 		case "dryrun":
 			q.DryRun = true
 		default:
-			return SyntaxAt(word, "MISSING, ALLDBS, INPARTS or DRYRUN")
+			return SyntaxAt(word, "MISSING, ALLDBS, INPARTS, EVICT or DRYRUN")
 		}
 	}
 	return nil

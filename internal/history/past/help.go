@@ -14,11 +14,12 @@ PAST.UNDO [SINCE <point>] [UNTIL <point>] [CLIENT <name>]... [UNNAMED] [USER <na
           [ADDR <address>]... [COMMAND <verb> [EXACT] | CAUSE EVICTED|COPY]
           [PREFIX <prefix> | KEY <key>]... [EXCEPT <prefix>]... [DB <n>]
           [ONCONFLICT KEEP|MERGE|OVERWRITE] [BYFIELD] [ONLYFIELD <path>]...
-          [WHOLE] [PARTIAL] [COUNT <n>] [DRYRUN]
+          [WHOLE] [PARTIAL] [EVICT] [COUNT <n>] [DRYRUN]
     Revert the matching changes and keep all others. Example: PAST.UNDO COMMAND FLUSHALL
     With MERGE, what others have written since is applied to the former values.
     BYFIELD also repairs the fields of JSON objects and hashes that others have only saved again.
     ONLYFIELD .price repairs only that field, and keeps the rest of the matching changes.
+    EVICT makes room by maxmemory-policy, if the keys do not fit maxmemory.
 PAST.UNDO ID <id> [DRYRUN]
     Revert an undo.
 PAST.UNDO ... WRITETO <run-id> [WRITEUSER <user>] [WRITEPASSWORD <password>] [AFTERCOPY]
@@ -32,8 +33,9 @@ PAST.LOG <key> [COUNT <n>] [BEFORE <cursor>] [TEXT]
 PAST.DIFF <from> <to> [PREFIX <prefix>] [COUNT <n>] [PARTS <n>]
     List the keys that differ between two points. PARTS adds the fields or members that differ.
 PAST.RESTORE <point> KEY <key> ... | KEYS <n> <key> ... | PREFIX <prefix>
-             [MISSING] [ALLDBS] [INPARTS] [DRYRUN]
+             [MISSING] [ALLDBS] [INPARTS] [EVICT] [DRYRUN]
     Put whole keys back as they were at a point, whoever has changed them since.
+    With EVICT, the reply is a map that also says what was evicted.
 PAST.FORGET BEFORE <point> [DRYRUN]
     Erase all earlier states for good, also from kevy replicas and the archive. Later states may
     go too: DRYRUN shows from when on history stays.

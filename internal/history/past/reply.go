@@ -75,6 +75,8 @@ func ReplyForgotten(w *resp.Writer, horizon upkeep.Horizon, archive string, pend
 // change. The maps have the database if the request covers all databases.
 func (q *RestoreRequest) Reply(w *resp.Writer, done Restored) {
 	switch {
+	case q.Evict:
+		respmap.Write(w, done)
 	case !q.DryRun:
 		w.Int(int64(done.Keys))
 	case q.DB == history.AllDatabases:

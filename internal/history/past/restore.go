@@ -24,28 +24,39 @@ type RestoreOptions struct {
 	Missing bool // restore only the keys that do not exist now
 	InParts bool // write many small groups, each key whole, instead of one group
 	DryRun  bool // change nothing
+	Evict   bool // make room by the eviction policy
 }
 
 // Restored is the result of Restore.
 type Restored struct {
-	Keys    int              // how many keys were changed, or would be
-	Changes []history.Change // only for a dry run
+	Keys    int              `resp:"keys"` // how many keys were changed, or would be
+	Changes []history.Change // only for a dry run without Evict
+	Evicted int64            `resp:"evicted"`
+	Evictions
 }
+
+// mostEvictedNames is how many of its own evicted keys a restore lists.
+const mostEvictedNames = 20
 
 // Restore puts keys back as they were at a point. Keys and fields whose TTL has passed since the
 // point do not come back. If ctx ends before the first group is committed, Restore changes nothing.
 func (p *Past) Restore(
 	ctx context.Context, point history.Point, which Selection, o RestoreOptions, t *engine.Ticket,
 ) (Restored, error) {
+	room := p.NewRoom(o.Evict, mostEvictedNames, t)
 	t.As = log.CommandNamed("PAST.RESTORE")
 	defer func() { t.As = log.NoCommand }()
-	r := &restore{Past: p, RestoreOptions: o, point: point, which: which, ticket: t}
+	r := &restore{Past: p, RestoreOptions: o, point: point, which: which, ticket: t, room: room}
 	err := spare.Of(ctx).Try(ctx, r.atOnce)
 	if short, ok := errors.AsType[*spare.Short](err); ok && !o.InParts && !o.DryRun {
-		return Restored{}, errors.New(short.Refusal("a restore as one transaction") +
+		err = errors.New(short.Refusal("a restore as one transaction") +
 			" Nothing was changed. Add INPARTS, which restores each key whole, in many small transactions")
 	} else if ok {
 		err = r.inPasses(ctx)
+	}
+	if o.Evict {
+		err = room.Close(ctx, which.own(), err)
+		r.done.Evicted, r.done.Evictions = room.Evicted, room.Evictions
 	}
 
 	if errors.Is(err, engine.ErrSlotGone) {
@@ -66,6 +77,7 @@ type restore struct {
 	point  history.Point
 	which  Selection
 	ticket *engine.Ticket
+	room   *Room
 	done   Restored
 
 	// These are of the present pass.
@@ -80,12 +92,15 @@ type extent struct {
 	grow    int64 // by how many bytes they make the keys grow
 	bytes   int64 // their size at the point
 	hadKeys bool  // the selection had keys at the point, whether or not they differ
+
+	replaced int64 // see Room.Approve
 }
 
 func (x *extent) add(y extent) {
 	x.count += y.count
 	x.grow += y.grow
 	x.bytes += y.bytes
+	x.replaced += y.replaced
 	x.hadKeys = x.hadKeys || y.hadKeys
 }
 
@@ -131,7 +146,9 @@ func (r *restore) inPasses(ctx context.Context) error {
 		if all.add(r.extent); !r.DryRun {
 			return nil
 		}
-		r.list()
+		if r.list(); r.Evict {
+			return nil
+		}
 		return checkReply(ctx, int64(all.count)*changeReplyBytes, "Ask for fewer keys, with PREFIX")
 	})
 	if err != nil {
@@ -141,7 +158,7 @@ func (r *restore) inPasses(ctx context.Context) error {
 	if err := r.check(ctx, all); err != nil || r.DryRun || all.count == 0 {
 		return err
 	}
-	if err := CheckGrowth(ctx, all.grow); err != nil {
+	if err := CheckGrowth(ctx, r.room.Uncovered(all.grow)); err != nil {
 		return err
 	}
 
@@ -179,17 +196,20 @@ func (r *restore) check(ctx context.Context, all extent) error {
 			return err
 		}
 	}
-	if err := context.Cause(ctx); err != nil || r.DryRun || all.count == 0 {
+	if err := context.Cause(ctx); err != nil || all.count == 0 {
 		return err
 	}
-	return r.Fits(all.grow)
+	return r.room.Approve(all.grow, all.replaced, r.DryRun)
 }
 
 // list adds the changes of a pass to the result of a dry run.
 func (r *restore) list() {
+	if r.done.Keys += r.count; r.Evict {
+		return
+	}
 	changes := history.DiffIn(r.which.DB, r.present, r.then, r.which.Prefix)
 	changes = slices.DeleteFunc(changes, func(c history.Change) bool { return r.Missing && c.Old != nil })
-	r.done = Restored{r.done.Keys + r.count, append(r.done.Changes, changes...)}
+	r.done.Changes = append(r.done.Changes, changes...)
 }
 
 // keys yields the keys that are to be restored.
@@ -215,6 +235,9 @@ func (r *restore) measure(ctx context.Context) error {
 	var largest history.Difference
 	for d := range r.keys {
 		r.add(extent{count: 1, grow: int64(d.New - d.Old), bytes: int64(d.New)})
+		if r.room.MayEvict(d.OldHasTTL) {
+			r.replaced += int64(d.Old)
+		}
 		if d.New > largest.New {
 			largest = d
 		}
@@ -223,10 +246,12 @@ func (r *restore) measure(ctx context.Context) error {
 	// A key is in the group and in the log's buffer, before it replaces the present one. The values
 	// of a large group take the place of the two states.
 	switch {
+	case r.DryRun && r.Evict:
+		return nil
 	case r.DryRun:
 		return expectChanges(ctx, r.which, r.present, r.then)
 	case r.InParts:
-		return spare.Of(ctx).Expect(largest.Key, max(r.grow, 0)+3*int64(largest.New))
+		return spare.Of(ctx).Expect(largest.Key, max(r.room.Uncovered(r.grow), 0)+3*int64(largest.New))
 	}
 	return spare.Of(ctx).Expect(nil, r.bytes+int64(r.count)*groupKeyBytes)
 }

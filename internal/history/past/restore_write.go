@@ -19,6 +19,7 @@ import (
 func (r *restore) writeWhole(ctx context.Context) error {
 	keys := 0
 	g := r.Engine.NewLargeGroup(log.ByRestore, r.ticket)
+	r.room.Open(ctx, g)
 	g.Admit = func() error {
 		if err := context.Cause(ctx); err != nil {
 			return err
@@ -88,7 +89,7 @@ func (r *restore) writePart(
 ) (n int, rest []history.Difference, err error) {
 	// The part before this one is written first, so that the frames do not pile up.
 	if _, err = r.Engine.Settle(r.ticket); err == nil {
-		err = cmp.Or(context.Cause(ctx), spare.Of(ctx).Check())
+		err = cmp.Or(context.Cause(ctx), r.room.Make(ctx), spare.Of(ctx).Check())
 	}
 	if err == nil {
 		err = r.Admit(ctx, r.bytes > 0, r.ticket)

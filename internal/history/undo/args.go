@@ -73,11 +73,12 @@ func ParseRequest(c *past.Client, args [][]byte) (req Request, err error) {
 }
 
 // parseManner reads the options that say how the changes are undone and reported: ONCONFLICT,
-// BYFIELD, PARTIAL, COUNT and DRYRUN.
+// BYFIELD, PARTIAL, EVICT, COUNT and DRYRUN.
 func (q *Request) parseManner(options map[string][]byte) error {
 	_, byField := options["byfield"]
 	_, partial := options["partial"]
 	q.ByField, q.Partial = q.ByField || byField, q.Partial || partial
+	_, q.Evict = options["evict"]
 	_, q.DryRun = options["dryrun"]
 	if word, given := options["onconflict"]; given {
 		names := []string{Keep: "keep", Merge: "merge", Overwrite: "overwrite"}
@@ -174,5 +175,5 @@ func syntaxError(c *past.Client, args [][]byte, at int) error {
 	}
 	return cmp.Or(hint, past.SyntaxAt(args[at],
 		"CLIENT, USER, ADDR, PREFIX, KEY, EXCEPT or ONLYFIELD with a value; SINCE, UNTIL, COMMAND, CAUSE, ID, DB, "+
-			"ONCONFLICT or COUNT, each once and with a value; EXACT, UNNAMED, WHOLE, BYFIELD, PARTIAL or DRYRUN"))
+			"ONCONFLICT or COUNT, each once and with a value; EXACT, UNNAMED, WHOLE, BYFIELD, PARTIAL, EVICT or DRYRUN"))
 }

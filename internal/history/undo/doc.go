@@ -38,6 +38,8 @@
 //     client is missed. A queue comes back after the data of its jobs (write_order.go).
 //  5. report.go counts and describes what the rules have found.
 //
+// With EVICT, past.Room makes room before each group (evict.go).
+//
 // The first two steps skip the frames that the log's summaries and indexes rule out
 // (selection_skip.go).
 //

@@ -9,6 +9,7 @@ import (
 
 // examination is what the undo finds out about the selected changes, over all passes.
 type examination struct {
+	replaced   int64             // see past.Room.Approve
 	paths      []*rules.OnlyPath // those of the request, which note what they meet
 	counts     pathCounts
 	candidates sampler // for Result.Repairable
@@ -26,6 +27,7 @@ func (r *run) inspect() (grow int64, err error) {
 	if grow, err = r.measure(); err != nil {
 		return 0, err
 	}
+	r.examined.replaced += r.replaced
 	r.result.FirstMS, r.result.LastMS = rules.Earlier(r.result.FirstMS, r.firstMS), max(r.result.LastMS, r.lastMS)
 	if err := r.examinePaths(); err != nil {
 		return 0, err
@@ -41,10 +43,10 @@ func (r *run) inspect() (grow int64, err error) {
 func (r *run) approve(keys, grow int64) error {
 	candidates := &r.examined.candidates
 	r.result.Repairable, r.result.Sampled = min(r.result.Repairable, candidates.seen), candidates.skips()
-	if err := r.concludePaths(); err != nil || r.req.DryRun || keys == 0 {
+	if err := r.concludePaths(); err != nil || keys == 0 {
 		return err
 	}
-	if err := r.Fits(grow); err != nil {
+	if err := r.room.Approve(grow, r.examined.replaced, r.req.DryRun); err != nil || r.req.DryRun {
 		return err
 	}
 

@@ -31,19 +31,22 @@ func (r *run) measure() (grow int64, err error) {
 		}
 	}
 	switch {
+	case r.req.DryRun && r.req.Evict:
+		return r.exactGrowth()
 	case r.req.DryRun:
 		return 0, nil
 	case r.passes.isWriting():
 		grow = min(grow, r.passes.gross)
-	case r.passes != nil || r.Fits(grow) != nil || !r.claim.Fits(working+grow):
+	case r.passes != nil || r.req.Evict || r.Fits(grow) != nil || !r.claim.Fits(working+grow):
 		if grow, err = r.exactGrowth(); err != nil {
 			return 0, err
 		}
 	}
-	if r.claim.Fits(working+grow) && r.passes == nil {
+	uncovered := r.room.Uncovered(grow)
+	if r.claim.Fits(working+uncovered) && r.passes == nil {
 		return grow, nil
 	}
-	return grow, r.claim.Expect(key, working+max(grow, 0))
+	return grow, r.claim.Expect(key, working+max(uncovered, 0))
 }
 
 // planCopies is about how often a key is in memory once more while it is written: in its trials, in
@@ -132,6 +135,7 @@ func (r *run) growth(p *replay, d *database, now int64) (grow int64, err error) 
 		}
 		k.Decide(r.req.OnConflict)
 		grow += int64(k.Growth())
+		r.replaced += r.replacedBy(k)
 		return errors.Join(k.Release(), context.Cause(r.ctx))
 	})
 	return grow, err

@@ -168,7 +168,7 @@ func (r *run) inPasses(ctx context.Context, short *spare.Short) error {
 	if err := r.approve(p.tracked, p.grow); err != nil || r.req.DryRun || p.tracked == 0 {
 		return err
 	}
-	if err := past.CheckGrowth(ctx, p.grow); err != nil {
+	if err := past.CheckGrowth(ctx, r.room.Uncovered(p.grow)); err != nil {
 		return err
 	}
 

@@ -22,6 +22,9 @@ func (r *Result) Reply(w *resp.Writer, nowMS int64) {
 	if !r.ByField {
 		omit = append(omit, "first-keys.path", "first-conflicts.path", "first-overwritten.path", "first-collisions.path")
 	}
+	if !r.Evict {
+		omit = append(omit, "to-evict", "to-evict-bytes", "own-evicted", "first-own-evicted")
+	}
 	if r.Examples == nil {
 		omit = append(omit, "examples")
 	}

@@ -50,6 +50,8 @@ type Request struct {
 	OnlyFields []jsonfield.Path
 	// Partial undoes commands and transactions part by part, also if some of their parts stay.
 	Partial bool
+	// Evict makes room by the eviction policy, if the keys do not fit maxmemory.
+	Evict bool
 	// Count is the length of each list in the result. 0 means DefaultCount, and All means no limit.
 	Count int
 
@@ -108,7 +110,9 @@ func (q *Request) check() error {
 		return fmt.Errorf("NEWID %.64q: want unix milliseconds, a hyphen and four hex digits", q.NewID)
 	case q.ID != "" && (others || q.Whole):
 		return errors.New("an ID goes only with PREFIX, KEY, EXCEPT, DB, ONCONFLICT, BYFIELD, ONLYFIELD, " +
-			"PARTIAL, COUNT and DRYRUN")
+			"PARTIAL, EVICT, COUNT and DRYRUN")
+	case q.Evict && q.WriteTo != nil:
+		return errors.New("syntax error: give EVICT or WRITETO, not both")
 	case q.OnConflict >= policies:
 		return fmt.Errorf("there is no policy %d for conflicts", q.OnConflict)
 	case q.ByField && q.OnConflict == Overwrite:

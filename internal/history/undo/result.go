@@ -3,6 +3,7 @@ package undo
 import (
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/past"
 	"github.com/kevydb/kevy/internal/history/undo/rules"
 	"github.com/kevydb/kevy/log"
 )
@@ -77,8 +78,8 @@ type Result struct {
 
 	// Sampled says that Repairable is an estimate, because there were over 1,000 keys to look at.
 	Sampled bool `resp:"sampled" json:"sampled"`
-	// Evicted counts the keys that the Redis of WriteTo has evicted while the undo ran, for any
-	// reason.
+	// Evicted counts the keys that were evicted while the undo wrote, for any reason: with Evict by
+	// the store, and with WriteTo by Redis.
 	Evicted int64 `resp:"evicted" json:"evicted"`
 
 	// Paths counts, in a plan, what the selected changes have done to the fields and JSON members of
@@ -93,9 +94,12 @@ type Result struct {
 	// Outlived counts the overwritten parts whose keys only the selected changes have kept alive.
 	Outlived int64 `resp:"outlived" json:"outlived"`
 
+	past.Evictions
+
 	// These are as in the request.
 	OnConflict Policy `json:"-"`
 	ByField    bool   `json:"-"`
+	Evict      bool   `json:"-"`
 }
 
 // Part describes a part of a key.

@@ -118,7 +118,7 @@ func (u *Undoer) Undo(ctx context.Context, host Host, req Request, t *engine.Tic
 	}
 
 	// In a cluster it is normal that only some groups have matching changes.
-	err := host.Memory.Run(ctx, spare.Undo, r.undo)
+	err := r.undoInRoom(ctx)
 	if none, ok := errors.AsType[noMatchError](err); ok && r.result.Slots != nil {
 		r.result.NoMatch = string(none)
 		return &r.result, nil
@@ -158,6 +158,7 @@ type run struct {
 	Host
 	ctx       context.Context // of the present pass
 	claim     *spare.Claim
+	room      *past.Room
 	req       Request
 	ticket    *engine.Ticket
 	remote    Remote // nil: the undo is written into the store
@@ -184,6 +185,7 @@ type prepared struct {
 	decisions    []rules.Transaction // at the numbers of the transactions
 	tiedBytes    int64               // about the memory for the plans of their keys
 	tiedKey      []byte              // one of these keys
+	replaced     int64               // exactGrowth finds this; see past.Room.Approve
 	writers      writers
 	uncounted    bool // see selection
 

@@ -208,6 +208,7 @@ func (w *writer) finish(plans []*keyPlan) error {
 		}
 		if last {
 			w.report.addConflicts(k)
+			w.noteEvicted(k)
 		}
 
 		if !last && len(k.Changes) >= groupKeys {
@@ -303,7 +304,7 @@ func (w *writer) prefetchLive(p *replay, d *database) {
 // the shards are locked.
 func (w *writer) admit(replays []*replay) error {
 	w.ticket.Author = w.evictor
-	err := cmp.Or(w.claim.Check(), w.Admit(w.ctx, w.adds, w.ticket))
+	err := cmp.Or(w.room.Make(w.ctx), w.claim.Check(), w.Admit(w.ctx, w.adds, w.ticket))
 	w.ticket.Author = w.author
 	if err != nil {
 		return err

@@ -147,6 +147,7 @@ func (w *writer) restoreLarge(p *replay, d *database, former rules.Key) error {
 	}
 
 	g := w.Engine.NewLargeGroup(log.ByRestore, w.ticket)
+	w.room.Open(w.ctx, g)
 	g.Admit = func() error { return w.admit(replays) }
 	g.Verify = func() error {
 		if err := w.catchUpLocked(replays); err != nil {

@@ -21,6 +21,7 @@ func (w *writer) rewriteStream(k *keyPlan) error {
 	db, replays := k.d.number, []*replay{k.p}
 	rewrite := k.BeginRewrite()
 	g := w.Engine.NewLargeGroup(log.ByRestore, w.ticket)
+	w.room.Open(w.ctx, g)
 	for _, e := range rewrite.Effects {
 		e.DB = uint16(db)
 		g.Add(&e)

@@ -36,7 +36,7 @@ func showRule(args [][]byte, i int) bool { return !bytes.ContainsAny(args[i], ">
 var options = []string{
 	"before", "since", "until", "latest", "id", "prefix", "key", "keys", "user", "client", "command", "dryrun",
 	"unnamed", "addr", "exact", "cause", "except", "db", "onconflict", "byfield", "onlyfield", "whole", "partial",
-	"writeto", "writeuser", "writepassword", "aftercopy", "count", "missing", "alldbs", "inparts",
+	"writeto", "writeuser", "writepassword", "aftercopy", "count", "missing", "alldbs", "inparts", "evict",
 }
 
 var cursors = regexp.MustCompile(`^\d+:\d+(,\d+:\d+)*$`)

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
@@ -102,6 +103,7 @@ func TestPastOfACluster(t *testing.T) {
 
 	mergeInCluster(t, first, second)
 	historyOfCluster(t, first, second)
+	evictInCluster(t, first, second)
 
 	// The archives reach later times although nobody writes.
 	idle := endOfMillisecond()
@@ -129,6 +131,27 @@ func historyOfCluster(t *testing.T, first, second *group.Node) {
 	out := mustPrint(t, " 1 FLUSHALL", "history", "--count", "1", "--addr", second.Addr())
 	_, command, _ := strings.Cut(out, " kevy ")
 	mustPrint(t, "Changed 4 keys", strings.Fields(command)...)
+}
+
+// evictInCluster checks that the command which one full group's refusal offers finishes the undo.
+func evictInCluster(t *testing.T, first, second *group.Node) {
+	second.Must("SETRANGE", "large:{a}", "500000", "x")
+	first.Must("FLUSHALL")
+	endOfMillisecond()
+	second.Must("FLUSHALL")
+	second.Must("SETRANGE", "page:{a}", "900000", "x")
+	second.Must("EXPIRE", "page:{a}", "9000")
+	used, _ := client.ParseInfo(second.Must("INFO", "memory").Text()).Int("used_memory")
+	second.Must("CONFIG", "SET", "maxmemory-policy", "volatile-lru", "maxmemory", fmt.Sprint(used+200_000))
+	defer second.Must("CONFIG", "SET", "maxmemory", "0")
+
+	out, _ := pastTool(t, "undo", "--addr", first.Addr(), "--command", "FLUSHALL")
+	_, offered, found := strings.Cut(out, "To make room by evicting keys:\n  kevy ")
+	if !found {
+		t.Fatalf("the undo offers no --evict:\n%s", out)
+	}
+	mustPrint(t, "Evicted 1 key, and none", strings.Fields(offered)...)
+	expectReply(t, second, "x", "GETRANGE", "large:{a}", "-1", "-1")
 }
 
 // mergeInCluster checks that kevy undo adds up the reports of two groups, and that the command

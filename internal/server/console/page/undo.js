@@ -2,6 +2,7 @@
 import { ask, fields } from './api.js';
 import { confirm } from './confirm.js';
 import { $, button, el } from './dom.js';
+import { evictChoice, evictedText } from './evict.js';
 import { notRecording } from './recording.js';
 import { changesText, review, rowText } from './rows.js';
 import { amount, count, show, word } from './text.js';
@@ -46,7 +47,7 @@ async function apply(options, again) {
   const [keys, next] = [result.get('keys'), nextStep(result)];
   const left = (field, noun) => (result.get(field) ? ` ${count(result.get(field), `${noun} stays`, `${noun}s stay`)}.` : '');
   return {
-    text: `Undone in ${count(keys, 'key')}.${left('conflicts', 'conflict')}${left('overwritten', 'overwritten change')}`,
+    text: `Undone in ${count(keys, 'key')}.${left('conflicts', 'conflict')}${left('overwritten', 'overwritten change')}${evictedText(result)}`,
     next: next !== null && { label: next[0], run: () => again(next[1]) },
     undo: keys > 0 && (() => revert(result.get('id'), options.includes('BYFIELD') ? 'BYFIELD' : 'KEEP')),
   };
@@ -77,8 +78,9 @@ function choices(onConflict, inPart) {
     .map(([value, label]) => input(label, { type: 'radio', name: 'on-conflict', value, checked: value === onConflict }));
   const partial = input('Also undo a transaction in part', { type: 'checkbox', checked: inPart });
   const long = input(`List up to ${amount(longList)} changes and conflicts`, { type: 'checkbox' });
+  const evict = evictChoice();
   const element = el('fieldset', { className: 'choices' }, el('legend', {}, 'If another write has changed the same value'),
-    el('div', {}, ...modes), el('div', {}, partial, long));
+    el('div', {}, ...modes), el('div', {}, partial, long, evict.element));
   const only = new Set(); // the ticked paths, which leave no other choice
   return {
     element,
@@ -90,7 +92,7 @@ function choices(onConflict, inPart) {
     options() {
       const policy = this.mode() === 'BYFIELD' ? ['BYFIELD'] : ['ONCONFLICT', this.mode()];
       return [...policy, ...[...only].flatMap((path) => ['ONLYFIELD', path]), ...(partial.firstChild.checked ? ['PARTIAL'] : []),
-        ...(long.firstChild.checked ? ['COUNT', String(longList)] : [])];
+        ...(long.firstChild.checked ? ['COUNT', String(longList)] : []), ...evict.options()];
     },
     choose: (mode) => modes.find((m) => m.firstChild.value === mode).firstChild.click(),
   };

@@ -1,6 +1,7 @@
 // What the reply of a PAST.UNDO with DRYRUN says, as elements of the page.
 import { fields } from './api.js';
 import { button, el, small, table } from './dom.js';
+import { toEvict } from './evict.js';
 import { showJSON } from './json.js';
 import { keyButton } from './keylink.js';
 import { changedPart, line, ttlLine, valueText } from './parts.js';
@@ -144,6 +145,7 @@ export function plan(result, mode, choose, only) {
     ...paths(result, only),
     keys > 0 && partsTable(sample(result), keys, 'now → after the undo', 'found', merges ? 'merged' : 'former'),
     ...remarks(result, mode),
+    toEvict(result),
     repairable > 0 && el('p', { className: 'note' }, `In ${about}${count(repairable, 'key')}, others have only saved a bad value again. `,
       button('Preview the repair by field', () => choose('BYFIELD'))),
     mode === 'BYFIELD' && keys > 0 && small('kevy can’t know whether a client has saved a bad value on purpose, ',
