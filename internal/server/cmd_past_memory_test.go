@@ -4,9 +4,15 @@ import (
 	"cmp"
 	"fmt"
 	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
+
+	"github.com/kevydb/kevy/internal/testkit/wait"
+	"github.com/kevydb/kevy/internal/vfs"
 )
 
 // accidentKeys is the number of keys of each type in startAccident.
@@ -157,4 +163,36 @@ func TestQueuesComeBackLast(t *testing.T) {
 	if lists < accidentKeys {
 		t.Errorf("%d changes of lists", lists)
 	}
+}
+
+// TestSilentBucketHoldsUpNoRepair: queries that wait for the archive leave their places to others.
+func TestSilentBucketHoldsUpNoRepair(t *testing.T) {
+	var asked atomic.Int64
+	bucket := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		asked.Add(1)
+		<-r.Context().Done()
+	}))
+	t.Cleanup(bucket.Close) // after the server, whose requests it waits for
+	t.Setenv("AWS_ACCESS_KEY_ID", "id")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
+
+	// Only the archive can have a state from before a restore.
+	url := "file://" + t.TempDir()
+	first := startArchived(t, url, vfs.NewMem())
+	first.all("SET k old")
+	long := moment()
+	first.all("SET k good")
+	first.pass()
+	s := start(t, testOptions{
+		fs: restoreFrom(t, url), set: map[string]string{"archive-url": "s3://bucket/p?region=x&endpoint=" + bucket.URL},
+	})
+	for range 10 {
+		s.client().send("PAST.AT " + long + " GET k")
+	}
+	wait.For(t, "six queries to ask the bucket", func() bool { return asked.Load() >= 6 })
+
+	c, then := s.client(), moment()
+	c.all("SET k bad")
+	c.want("PAST.AT "+then+" GET k", "good")
+	c.want("PAST.RESTORE "+then+" KEY k", ":1")
 }

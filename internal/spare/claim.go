@@ -39,12 +39,12 @@ type Claim struct {
 	held     atomic.Int64 // as the job has reported
 	next     atomic.Int64 // held may grow to this before the next reading
 	expected atomic.Int64 // see Expect
+	peak     atomic.Int64 // of held and expected together, in the present try
 
 	mu sync.Mutex
 	class
 	place   chan struct{}
 	endTry  context.CancelCauseFunc
-	peak    int64 // of held and expected, in the present try
 	lowest  int64 // of the spare memory, in the present try
 	checked time.Time
 }
@@ -70,8 +70,8 @@ func (c *Claim) Try(ctx context.Context, part func(context.Context) error) error
 	defer end(nil)
 	outer := c.endTry
 	c.Free()
-	c.endTry = end
-	c.peak, c.lowest = 0, math.MaxInt64
+	c.endTry, c.lowest = end, math.MaxInt64
+	c.peak.Store(0)
 
 	err := part(ctx)
 	c.Free()
@@ -94,10 +94,22 @@ func (c *Claim) Take(key []byte, bytes int64) error {
 // Expect is Take for memory that the job is about to allocate, and may not report. Queries leave
 // that much to a repair.
 func (c *Claim) Expect(key []byte, bytes int64) error {
-	if c == nil || c.held.Load()+bytes <= c.next.Load() {
+	if c == nil {
 		return nil
 	}
-	return c.require(key, bytes)
+	all := c.held.Load() + bytes
+	if all > c.next.Load() {
+		return c.require(key, bytes)
+	}
+	c.notePeak(all)
+	return nil
+}
+
+// notePeak raises the peak. Goroutines that race here differ by little.
+func (c *Claim) notePeak(bytes int64) {
+	if bytes > c.peak.Load() {
+		c.peak.Store(bytes)
+	}
 }
 
 // Fits reports whether Expect would succeed without anybody's giving way.
@@ -129,7 +141,7 @@ func (c *Claim) Free() {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.peak = max(c.peak, c.held.Swap(0))
+	c.notePeak(c.held.Swap(0))
 	c.next.Store(c.account.small)
 	c.expected.Store(0)
 }
@@ -141,7 +153,7 @@ func (c *Claim) Room() int64 {
 }
 
 // Used returns how much of a result of Room the Try after it has needed.
-func (c *Claim) Used(room int64) int64 { return max(c.peak, room-c.lowest, 1) }
+func (c *Claim) Used(room int64) int64 { return max(c.peak.Load(), room-c.lowest, 1) }
 
 // mostStep is the greatest growth between two readings. Writers take memory meanwhile too.
 const mostStep = 16 << 20
@@ -176,7 +188,8 @@ func (c *Claim) require(key []byte, more int64) error {
 		c.endTry(short)
 		return short
 	}
-	c.peak, c.lowest = max(c.peak, held+more), min(c.lowest, r.Spare-more)
+	c.notePeak(held + more)
+	c.lowest = min(c.lowest, r.Spare-more)
 	c.next.Store(held + min(max((r.Spare-more)/8, a.least), mostStep))
 	c.expected.Store(more)
 	return nil

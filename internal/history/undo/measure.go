@@ -75,7 +75,7 @@ func (r *run) workingMemory() (largest []byte, bytes int64) {
 	if r.tiedBytes > most {
 		largest = r.tiedKey
 	}
-	return largest, r.tiedBytes + min(sum, most+min(stepBytes, groupKeys*most))
+	return largest, r.tiedBytes + min(sum, most+2*r.stepBytes())
 }
 
 // sizeIn returns the size of a key in a keyspace, or 0.

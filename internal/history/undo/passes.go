@@ -229,13 +229,13 @@ func (r *run) inspectPass() error {
 
 // writePass writes those keys of a pass that are due at the present stage.
 func (r *run) writePass() error {
-	if _, err := r.measure(); err != nil {
-		return err
-	}
 	if p := r.passes; p.early && p.late {
 		if err := r.keepOnly(p.stage == writingLate); err != nil {
 			return err
 		}
+	}
+	if _, err := r.measure(); err != nil {
+		return err
 	}
 	return r.write(r.passes.gross)
 }

@@ -48,9 +48,17 @@ func (k *keyPlan) expire(now int64) error {
 	return k.d.note(rules.Change{TimeMS: now, Role: rules.Expiry, Effect: *rules.Deletion(k.key)}, false)
 }
 
-// stepBytes is the size of former keys and changes from which a step takes no further key. Its
+// stepBytes returns the size of former keys and changes from which a step takes no further key. Its
 // plans keep copies of their values.
-const stepBytes = 8 << 20
+func (r *run) stepBytes() int64 {
+	switch {
+	case r.remote != nil: // each step costs round trips
+		return 8 << 20
+	case r.passes != nil:
+		return 256 << 10
+	}
+	return 2 << 20
+}
 
 // plansOf yields plans for the keys of a database that have a timeline and are due, in key order
 // and up to most at a time. Each step ends the life of all earlier plans.
@@ -66,7 +74,7 @@ func (p *replay) plansOf(d *database, most int, due func(key []byte) bool) iter.
 					plans = append(plans, keyRef{p, d, p.memory.Bytes.Clone(key)}.newPlan())
 					size += d.formerAndChanges(key)
 				}
-				return size < stepBytes && len(plans) < most
+				return size < p.stepBytes() && len(plans) < most
 			})
 			if len(plans) == 0 || !yield(plans) {
 				return
@@ -89,6 +97,10 @@ func (k keyRef) name() keyName { return keyName{k.d, string(k.key)} }
 // undos took back, or 0 if they have them.
 func (r *run) survey() (lacksMS int64, err error) {
 	if r.req.OnlyFields != nil { // it knows neither transactions nor records
+		return 0, nil
+	}
+	if r.passes != nil && r.passes.stage == writingLate { // the transactions are done
+		r.transactions = nil
 		return 0, nil
 	}
 	var changes []rules.Change

@@ -120,9 +120,6 @@ func (k keyRef) isLate() bool {
 
 // keepOnly ends the tracking of the keys that are late, or of all others.
 func (r *run) keepOnly(late bool) error {
-	if late {
-		r.transactions = nil
-	}
 	return r.eachTracked(func(k keyRef) error {
 		if k.isLate() == late {
 			return nil

@@ -259,3 +259,25 @@ func BenchmarkWriteTo(b *testing.B) {
 		})
 	}
 }
+
+// TestUndoInPasses leaves the follower only the few megabytes that a job always gets.
+func TestUndoInPasses(t *testing.T) {
+	const keys = 800
+	onEachPeer(t, func(t *testing.T, peer string) {
+		p, text := startRedis(t, peer), strings.Repeat("x", 2000)
+		p.follow(p.url(), "--memory-limit", "1mb")
+		p.repeat(keys, "SET job:# "+text, "RPUSH queue:# #", "SET a:# 0", "SET b:# 0")
+		digest := p.Lines("DEBUG DIGEST")
+		flags := p.accident(func() {
+			p.repeat(keys, "SET job:# bad"+text, "LPOP queue:#", "MULTI", "INCRBY a:# 5", "DECRBY b:# 5", "EXEC")
+		})
+		spoiled := p.Lines("DEBUG DIGEST")
+
+		done := p.undo(flags...)
+		if p.want("DEBUG DIGEST", digest); done.Keys != 4*keys || done.Conflicts != 0 {
+			t.Errorf("the undo gives %+v", done)
+		}
+		p.undo("--id", done.ID)
+		p.want("DEBUG DIGEST", spoiled)
+	})
+}
