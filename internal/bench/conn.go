@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"time"
@@ -97,6 +98,28 @@ func Connect(addr string) (Client, error) {
 
 // Ask runs one command.
 func (c Client) Ask(args ...string) (any, error) { return c.conn.do(args...) }
+
+// Await is Ask for a command that may take any time.
+func (c Client) Await(args ...string) (any, error) {
+	c.conn.out = appendCommand(c.conn.out[:0], args...)
+	if err := errors.Join(c.conn.nc.SetDeadline(time.Time{}), c.conn.send()); err != nil {
+		return nil, err
+	}
+	return c.conn.value(0)
+}
+
+// AskAll runs commands as one pipeline. After an error the client is of no further use.
+func (c Client) AskAll(commands [][]string) ([]any, error) {
+	for _, args := range commands {
+		c.conn.out = appendCommand(c.conn.out, args...)
+	}
+	err := errors.Join(c.conn.nc.SetDeadline(time.Now().Add(ioLimit)), c.conn.send())
+	all := make([]any, len(commands))
+	for i := 0; i < len(all) && err == nil; i++ {
+		all[i], err = c.conn.value(0)
+	}
+	return all, err
+}
 
 // Receive waits for a message of a subscription, and drops it.
 func (c Client) Receive() error {

@@ -28,4 +28,5 @@
 //	crowd    measures what many consumers of the feed cost, beside Redis
 //	distance is a proxy with delay and a limit
 //	sweep    measures every command at three sizes, and whole loads
+//	tight    measures the memory and CPU time of undos and restores on a full server
 package bench

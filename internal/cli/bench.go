@@ -44,6 +44,7 @@ type benchOptions struct {
 	crowd    crowd.Options
 	machines compare.Machines
 	sweep    sweep.Options
+	undo     undoBench
 }
 
 // benchmark is a command of kevy bench.
@@ -94,7 +95,7 @@ var benchmarks = []benchmark{
 	},
 	{
 		"undo", "PAST.UNDO of a FLUSHALL, and a merge, with writers, a replica, Sentinel and a consumer",
-		undoFlags, runStarted(bench.Undo), ownServers,
+		undoFlags, runUndoBench, ownServers,
 	},
 	{
 		"bill", "steady loads with all background work: CPU, memory, disk and latency, beside Redis and Valkey",
@@ -208,7 +209,8 @@ func setShort(f *pflag.Flag, value string) {
 	}
 }
 
-// runBench runs a benchmark and prints the result.
+// runBench runs a benchmark and prints the result. A result with a method Err can fail the
+// command after it is printed.
 func (t *tool) runBench(b benchmark, o *benchOptions) int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
@@ -229,6 +231,9 @@ func (t *tool) runBench(b benchmark, o *benchOptions) int {
 		} else {
 			err = bench.Print(t.stdout, result)
 		}
+	}
+	if judged, ok := result.(interface{ Err() error }); ok && err == nil {
+		err = judged.Err()
 	}
 	if err != nil {
 		return t.fail(err)

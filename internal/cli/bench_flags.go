@@ -154,12 +154,6 @@ func flushFlags(fs *pflag.FlagSet, o *benchOptions) {
 	fs.Float64Var(&o.feed.Rate, "rate", 0, "flushes a second; 0: as fast as possible")
 }
 
-func undoFlags(fs *pflag.FlagSet, o *benchOptions) {
-	fs.Uint64Var(&o.feed.Frames, "keys", 1_000_000, "number of keys, in three databases")
-	fs.IntVar(&o.feed.Size, "size", 64, "bytes of a value")
-	fs.Float64Var(&o.feed.Rate, "rate", 20_000, "writes a second of other clients")
-}
-
 // runStarted returns the run function of a benchmark that starts its servers itself.
 func runStarted[R any](
 	measure func(ctx context.Context, path string, o bench.FeedOptions) (R, error),
