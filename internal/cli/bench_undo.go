@@ -55,7 +55,9 @@ func runUndoBench(ctx context.Context, o *benchOptions, args []string) (any, err
 	}
 
 	t := u.tight
-	t.Size, t.Rate, t.Progress = 1<<10, 2000, o.feed.Progress
+	t.Size = 1 << 10
+	t.Rate = 2000
+	t.Progress = o.feed.Progress
 	if u.given("size") {
 		t.Size = o.feed.Size
 	}
