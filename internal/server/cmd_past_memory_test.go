@@ -196,3 +196,16 @@ func TestSilentBucketHoldsUpNoRepair(t *testing.T) {
 	c.want("PAST.AT "+then+" GET k", "good")
 	c.want("PAST.RESTORE "+then+" KEY k", ":1")
 }
+
+// TestFieldOfALargeHash: the undo of one field needs three copies of its key, and that of a list's
+// element many more.
+func TestFieldOfALargeHash(t *testing.T) {
+	a := &accident{client: start(t, testOptions{room: 2500 << 10}).client()}
+	text := strings.Repeat("x", 1000)
+	a.each("HSET h # "+text, "RPUSH l "+text)
+	undo := "PAST.UNDO SINCE " + moment()
+	a.all("HSET h 1 bad", "LPOP l")
+	a.want(undo, `-OOM the key "l" needs*`)
+	a.do(undo + " EXCEPT l")
+	a.want("HGET h 1", text)
+}

@@ -19,13 +19,17 @@ type Short struct {
 }
 
 func (s *Short) Error() string {
-	return s.Refusal("this command") + " Ask for fewer keys, or raise the limit"
+	return s.Refusal("this command") + " Raise the limit, or ask for fewer or smaller keys"
 }
 
 // Refusal returns the first sentence of an error about a job, or about a part of one.
 func (s *Short) Refusal(what string) string {
 	return fmt.Sprintf("OOM %s needs more memory than the server can spare within its limit of %d MB.", what, s.Limit>>20)
 }
+
+// Raise returns by how much the limit must rise to give the lacking bytes. The reserve grows with
+// the limit, and the job itself needs some room.
+func (s *Short) Raise() int64 { return (s.Bytes + 2*smallBytes) * 5 / 4 }
 
 // Claim is the memory of one job. The job's goroutines may report at the same time. A nil Claim
 // allows everything.

@@ -163,6 +163,18 @@ func (k *Shard) All() iter.Seq2[int, *state.Keyspace] {
 	}
 }
 
+// HandOver calls take with each keyspace, which the caller releases from then on. It frees the rest
+// of the shard.
+func (k *Shard) HandOver(take func(db int, ks *state.Keyspace)) {
+	for db, ks := range k.All() {
+		take(db, ks)
+	}
+	if k.none != nil {
+		k.none.Release()
+	}
+	*k = Shard{}
+}
+
 // Fold applies an effect to the keyspace of its database, or to all that it concerns. After an
 // error nothing has changed.
 func (k *Shard) Fold(e *effect.Effect) error {

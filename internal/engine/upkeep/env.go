@@ -24,6 +24,7 @@ type env struct {
 	lock     *maintenanceLock
 	settings settings
 	status   sharedStatus
+	repairs  repairs
 	wakeups  chan struct{} // of the scheduler
 }
 

@@ -159,7 +159,7 @@ func (m *MemorySets) write() (snapshot.Set, error) {
 }
 
 // prune removes the sets and the log before the oldest set that is needed. Without keepBase it
-// removes all sets, and all log outside the feed's window.
+// removes all sets, and all log outside the feed's window, unless a repair holds them.
 func (m *MemorySets) prune(keepBase bool) error {
 	dir := m.dir()
 	sets, unreadable, err := catalog.Retained(m.fs, dir)
@@ -168,10 +168,18 @@ func (m *MemorySets) prune(keepBase bool) error {
 	}
 
 	start, why := m.policy.Start(sets, m.now())
-	if keepBase && start >= 0 {
+	if !keepBase || start < 0 {
+		start = len(sets)
+	}
+	for _, hold := range m.repairs.holds(sets) {
+		if hold.Set >= 0 {
+			start = min(start, hold.Set)
+		}
+	}
+	if start < len(sets) {
 		err = dir.SetPin(windowPin, sets[start].Cursors())
 	} else {
-		start, err = len(sets), dir.ClearPin(windowPin)
+		err = dir.ClearPin(windowPin)
 	}
 	_, dropErr := dir.DropUnneeded()
 

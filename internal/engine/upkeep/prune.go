@@ -31,7 +31,6 @@ type Pruner struct {
 	crowded  atomic.Bool // see retention.Plan
 
 	audited     atomic.Pointer[[]log.Cursor]                // see HoldForAudit; nil before the first call
-	repairs     atomic.Pointer[[]*[]log.Cursor]             // see HoldForRepair
 	archiveEnds atomic.Pointer[func() ([]log.Cursor, bool)] // see SetArchiveEnds
 }
 

@@ -76,11 +76,7 @@ func (pr *Pruner) plan(p Policy) (w prunePlan, unreadable, err error) {
 		in.Holds = append(in.Holds, retention.HoldCopyBase(in.Sets, pr.copyBase(pr.dir(), in.Sets))...)
 	}
 	in.Holds = append(in.Holds, retention.HoldAudit(in.Sets, *cmp.Or(pr.audited.Load(), &pr.opt.AuditHold)))
-	if repairs := pr.repairs.Load(); repairs != nil {
-		for _, from := range *repairs {
-			in.Holds = append(in.Holds, retention.HoldRepair(in.Sets, *from))
-		}
-	}
+	in.Holds = append(in.Holds, pr.repairs.holds(in.Sets)...)
 	if p.limit != nil {
 		in.Limits = []retention.Limit{p.limit(in)}
 	}
@@ -96,24 +92,6 @@ func (pr *Pruner) HoldForAudit(from []log.Cursor) {
 	defer pr.pruning.Unlock()
 	pr.audited.Store(new(slices.Clone(from)))
 	pr.pinWindow()
-}
-
-// HoldForRepair is HoldForAudit for an undo or a restore, until end is called. With nil cursors it
-// keeps all of the history.
-func (pr *Pruner) HoldForRepair(from []log.Cursor) (end func()) {
-	edit := func(change func([]*[]log.Cursor) []*[]log.Cursor) {
-		pr.pruning.Lock()
-		defer pr.pruning.Unlock()
-		held := cmp.Or(pr.repairs.Load(), new([]*[]log.Cursor))
-		pr.repairs.Store(new(change(slices.Clone(*held))))
-		pr.pinWindow()
-	}
-	edit(func(held []*[]log.Cursor) []*[]log.Cursor { return append(held, &from) })
-	return func() {
-		edit(func(held []*[]log.Cursor) []*[]log.Cursor {
-			return slices.DeleteFunc(held, func(other *[]log.Cursor) bool { return other == &from })
-		})
-	}
 }
 
 // stepWatch finds out when the log needs the snapshot that the last plan has asked for.

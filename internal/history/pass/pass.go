@@ -55,8 +55,8 @@ func (r *Range) Has(key []byte) bool {
 // IsEmpty reports whether the range can have no key.
 func (r *Range) IsEmpty() bool { return r != nil && r.From == r.To }
 
-// IsLast reports whether no range follows.
-func (r *Range) IsLast() bool { return r == nil || r.To == r.of.end() }
+// Share returns the share of all keys that lie before the end of the range.
+func (r *Range) Share() float64 { return float64(r.To) / float64(r.of.end()) }
 
 // Touches reports whether the range may have keys in a shard of a history. In a cluster that may be
 // the history of another group, with another seed and number of shards.

@@ -71,11 +71,15 @@ func (p *Past) AwaitSnapshot(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// CheckGrowth refuses a repair after which the keys would not fit the memory.
-func CheckGrowth(ctx context.Context, grow int64) error {
+// CheckGrowth refuses a repair in passes after which the keys would not fit the memory. It writes
+// keys of about so many bytes.
+func (p *Past) CheckGrowth(ctx context.Context, grow, written int64) error {
+	if p.Engine.InMemory() { // the repair holds the history, so its log and the next snapshot stay
+		grow = max(grow, 0) + 2*written
+	}
 	if short := spare.Of(ctx).Lacks(grow); short != nil {
 		return fmt.Errorf("%s Nothing was changed. Raise the limit by %d MB, or choose fewer keys with PREFIX",
-			short.Refusal("what comes back"), short.Bytes>>20+1)
+			short.Refusal("what comes back"), short.Raise()>>20+1)
 	}
 	return nil
 }

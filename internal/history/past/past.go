@@ -143,7 +143,7 @@ func (p *Past) atInPasses(
 	if err == nil {
 		tally.Reply(w)
 	}
-	return adviseOnKey(err, "Ask for the keys of other prefixes")
+	return adviseOnKey(err, "Ask for other keys with PREFIX.STATS or SCAN MATCH")
 }
 
 // state returns the selected keys as they were at a point, and the time of that state.

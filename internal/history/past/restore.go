@@ -48,10 +48,14 @@ func (p *Past) Restore(
 	defer func() { t.As = log.NoCommand }()
 	r := &restore{Past: p, RestoreOptions: o, point: point, which: which, ticket: t, room: room}
 	err := spare.Of(ctx).Try(ctx, r.atOnce)
-	if short, ok := errors.AsType[*spare.Short](err); ok && !o.InParts && !o.DryRun {
+	switch short, ok := errors.AsType[*spare.Short](err); {
+	case !ok:
+	case len(which.Keys) == 1:
+		err = errors.New(short.Refusal("this key") + " Nothing was changed. Raise the limit")
+	case !o.InParts && !o.DryRun:
 		err = errors.New(short.Refusal("a restore as one transaction") +
 			" Nothing was changed. Add INPARTS, which restores each key whole, in many small transactions")
-	} else if ok {
+	default:
 		err = r.inPasses(ctx)
 	}
 	if o.Evict {
@@ -152,13 +156,13 @@ func (r *restore) inPasses(ctx context.Context) error {
 		return checkReply(ctx, int64(all.count)*changeReplyBytes, "Ask for fewer keys, with PREFIX")
 	})
 	if err != nil {
-		return adviseOnKey(err, "Nothing was changed. Choose the other keys with PREFIX")
+		return adviseOnKey(err, "Nothing was changed. Restore the other keys")
 	}
 	sortChanges(r.done.Changes)
 	if err := r.check(ctx, all); err != nil || r.DryRun || all.count == 0 {
 		return err
 	}
-	if err := CheckGrowth(ctx, r.room.Uncovered(all.grow)); err != nil {
+	if err := r.CheckGrowth(ctx, r.room.Uncovered(all.grow), all.bytes); err != nil {
 		return err
 	}
 

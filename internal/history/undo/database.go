@@ -245,6 +245,18 @@ func (d *database) onlyDeleted(key []byte) bool {
 	return len(rest) == 0 && c.Role == rules.Matching && c.Effect.Op == effect.Del && !c.Swapped
 }
 
+// hasChange reports whether is holds for a change in a key's timeline.
+func (d *database) hasChange(key []byte, is func(*rules.Change) bool) bool {
+	var c rules.Change
+	for rest := d.timelines.packed(key); len(rest) > 0; {
+		d.args.Reset()
+		if rest = c.Unpack(rest, key, &d.args); is(&c) {
+			return true
+		}
+	}
+	return false
+}
+
 // markRestored ends the tracking of a key for which onlyDeleted is true. The keys of a round must
 // come in order. The key stays in Former, so that formerKeys can go on.
 func (d *database) markRestored(former rules.Key) error {

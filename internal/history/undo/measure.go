@@ -23,7 +23,7 @@ func (r *run) measure() (grow int64, err error) {
 
 	// All that comes back is in the former keys or the timelines. If that much fits, the keys need not
 	// be looked at twice.
-	key, working := r.tiedKey, r.tiedBytes+planCopies*held
+	key, working := r.tiedKey, r.tiedBytes+mostCopies*held
 	if !r.claim.Fits(working + grow) {
 		key, working = r.workingMemory()
 		if err := r.claim.Expect(key, working); err != nil {
@@ -49,39 +49,81 @@ func (r *run) measure() (grow int64, err error) {
 	return grow, r.claim.Expect(key, working+max(uncovered, 0))
 }
 
-// planCopies is about how often a key is in memory once more while it is written: in its trials, in
-// the group, and in the log's buffer.
-const planCopies = 4
+// About how often a key is in memory once more while it is undone, as measured with keys of 12 MB.
+const (
+	editedCopies  = 1  // a trial has a copy, and only some fields or members are written
+	writtenCopies = 3  // it is also in the group, in the log's buffer and in the store
+	rebuiltCopies = 14 // its elements are compared one by one, and logged with a record
+
+	rebuiltElementBytes = 600 // beside these copies
+	mostCopies          = 25  // with that, for short elements
+)
+
+// copiesOf returns how often a key with a timeline is in memory once more while it is undone.
+func (r *run) copiesOf(d *database, key []byte) int64 {
+	former, logged := rules.Lookup(d.Former, key), rules.Lookup(d.Logged, key)
+	isText := func(k rules.Key) bool { return !k.Exists || k.Type() == state.TypeString }
+	switch t := former.Type(); {
+	case d.onlyDeleted(key), isText(former) && isText(logged) && !r.req.ByField:
+		return writtenCopies
+	case t == state.TypeHash, t == state.TypeSet, t == state.TypeZSet:
+		if !d.hasChange(key, func(c *rules.Change) bool { return c.Effect.Op.Traits().WholeKey() }) && logged.Exists {
+			return editedCopies
+		}
+	}
+	if r.req.DryRun {
+		return rebuiltCopies / 2
+	}
+	return rebuiltCopies
+}
 
 // workingMemory returns about what the plans of a pass take at once, and the key that takes most.
 func (r *run) workingMemory() (largest []byte, bytes int64) {
-	var sum, most int64
+	var sum, most, worst int64
+	count := func(key []byte, copies, size, rest int64) bool {
+		need := copies*size + rest
+		if need > most {
+			largest, most = append(largest[:0], key...), need
+		}
+		sum, worst = sum+need, max(worst, copies)
+		return true
+	}
 	for _, p := range r.replays {
 		for _, d := range p.databases {
-			count := func(key []byte, size int64) bool {
-				if sum += size; size > most {
-					largest, most = append(largest[:0], key...), size
-				}
-				return true
-			}
 			d.timelines.ascend(nil, func(key []byte) bool {
-				return count(key, planCopies*max(sizeIn(d.Former, key), sizeIn(d.Logged, key))+d.timelines.planBytes(key))
+				copies, rest := r.copiesOf(d, key), d.timelines.planBytes(key)
+				if copies > writtenCopies {
+					rest += rebuiltElementBytes * max(elementsIn(d.Former, key), elementsIn(d.Logged, key))
+				}
+				return count(key, copies, max(sizeIn(d.Former, key), sizeIn(d.Logged, key)), rest)
 			})
 			if d.flush != nil {
-				d.Former.AscendFrom(nil, func(entry state.Entry) bool { return count(entry.Key(), 2*int64(d.Former.Size(entry))) })
+				d.Former.AscendFrom(nil, func(entry state.Entry) bool {
+					return count(entry.Key(), writtenCopies, int64(d.Former.Size(entry)), 0)
+				})
 			}
 		}
 	}
 	if r.tiedBytes > most {
 		largest = r.tiedKey
 	}
-	return largest, r.tiedBytes + min(sum, most+2*r.stepBytes())
+
+	// About half of a step is former keys.
+	return largest, r.tiedBytes + min(sum, most+(1+worst/2)*r.stepBytes())
 }
 
 // sizeIn returns the size of a key in a keyspace, or 0.
 func sizeIn(ks *state.Keyspace, key []byte) int64 {
 	if k := rules.Lookup(ks, key); k.Exists {
 		return int64(ks.Size(k.Entry))
+	}
+	return 0
+}
+
+// elementsIn returns the number of elements of a collection in a keyspace, or 0.
+func elementsIn(ks *state.Keyspace, key []byte) int64 {
+	if k := rules.Lookup(ks, key); k.Exists && k.Type() != state.TypeString {
+		return int64(k.Len())
 	}
 	return 0
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/pass"
-	"github.com/kevydb/kevy/internal/history/past"
 	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/log"
 )
@@ -35,6 +34,7 @@ type inspection struct {
 	outdated    bool // a pass has had to begin earlier than those before it
 	tracked     int64
 	grow, gross int64 // the latter leaves out the passes whose keys shrink
+	former      int64 // the size of the former keys
 	early, late bool  // there are such keys; see isLate
 }
 
@@ -168,7 +168,7 @@ func (r *run) inPasses(ctx context.Context, short *spare.Short) error {
 	if err := r.approve(p.tracked, p.grow); err != nil || r.req.DryRun || p.tracked == 0 {
 		return err
 	}
-	if err := past.CheckGrowth(ctx, r.room.Uncovered(p.grow)); err != nil {
+	if err := r.CheckGrowth(ctx, r.room.Uncovered(p.grow), p.former); err != nil {
 		return err
 	}
 
@@ -216,6 +216,7 @@ func (r *run) inspectPass() error {
 		return err
 	}
 	p.tracked += r.tracked()
+	r.showShare(p.keys.Share())
 	p.grow, p.gross = p.grow+grow, p.gross+max(grow, 0)
 	if r.req.DryRun {
 		return r.write(grow)
@@ -223,8 +224,17 @@ func (r *run) inspectPass() error {
 	return r.eachTracked(func(k keyRef) error {
 		late := k.isLate()
 		p.early, p.late = p.early || !late, p.late || late
+		p.former += sizeIn(k.d.Former, k.key)
 		return nil
 	})
+}
+
+// showShare estimates the total of the present phase, of which a share is done.
+func (r *run) showShare(share float64) {
+	now := r.phase.Load()
+	next := &phase{name: now.name, total: int64(float64(now.done.Load()) / share)}
+	next.done.Store(now.done.Load())
+	r.phase.Store(next)
 }
 
 // writePass writes those keys of a pass that are due at the present stage.
@@ -253,7 +263,8 @@ func adviseOnMemory(err error) error {
 	case large.Tied:
 		return errTied(&large.Short, fmt.Sprintf("the transactions around the key %.100q", large.Key))
 	}
-	return fmt.Errorf("%w Nothing was changed. Leave that key out with EXCEPT (--except), or raise the limit", err)
+	return fmt.Errorf("%w Nothing was changed. Raise the limit, or use EXCEPT (--except-prefix), which leaves out "+
+		"all keys that begin with that name", err)
 }
 
 // errTied refuses transactions that share so many keys that they don't fit one pass.

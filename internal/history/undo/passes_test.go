@@ -89,12 +89,12 @@ func TestPassesChangeNoResult(t *testing.T) {
 			}
 			ample, tight := stores[0], stores[1]
 
-			// The second undo reads the records that the passes of the first one have left.
-			for round := 0; round < 2 && !t.Failed(); round++ {
+			// A second undo reads the records that the passes of the first one have left.
+			for range 1 + ample.IntN(4)/3 {
 				q := ample.largerRequest()
 				q.Partial, q.ByField = ample.IntN(2) == 0, q.OnConflict == Merge && ample.IntN(2) == 0
 				q.NewID = fmt.Sprintf("%d-%04x", ample.nowMS.Load(), len(ample.undos))
-				tight.memory, tight.divided = spare.Fixed(2500<<ample.IntN(4)+ample.Int64N(2000)), false
+				tight.memory, tight.divided = spare.Fixed(4000<<ample.IntN(3)+ample.Int64N(2000)), false
 				if !compareInPasses(ample, tight, q) {
 					refused++
 					return

@@ -55,9 +55,7 @@ func (p *replay) open(src *source) (err error) {
 	if err != nil {
 		return fmt.Errorf("shard %d: %w", p.shard, err)
 	}
-	for db, ks := range keys.All() {
-		p.addDatabase(db, ks)
-	}
+	keys.HandOver(p.addDatabase)
 	return nil
 }
 

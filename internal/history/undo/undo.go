@@ -62,7 +62,7 @@ func (u *Undoer) Progress() (p Progress, ok bool) {
 		return p, false
 	}
 	now := r.phase.Load()
-	return Progress{r.result.ID, now.name, now.done.Load(), now.total}, true
+	return Progress{r.id, now.name, now.done.Load(), now.total}, true
 }
 
 // Undo takes back the changes that req selects. It adds to t what must be safe before the result is
@@ -106,6 +106,7 @@ func (u *Undoer) Undo(ctx context.Context, host Host, req Request, t *engine.Tic
 	if !req.DryRun {
 		r.result.ID = cmp.Or(req.NewID, NewID(host.Engine.Now()))
 	}
+	r.id = r.result.ID
 	r.begin("searching", 0)
 	u.running.Store(r)
 	defer u.running.Store(nil)
@@ -175,6 +176,8 @@ type run struct {
 	closers []func() // see closeArchive
 	prepared
 
+	// Other goroutines read these.
+	id    string
 	phase atomic.Pointer[phase]
 }
 

@@ -105,17 +105,8 @@ func (p *replay) writeRound(to destination, d *database, now round) error {
 // isLate reports whether a key waits until all passes have written the others. These are the keys
 // of indexRound. Those of transactions come first, as they do in one pass.
 func (k keyRef) isLate() bool {
-	if roundOf(rules.Lookup(k.d.Former, k.key)) != indexRound {
-		return false
-	}
-	var c rules.Change
-	for rest := k.d.timelines.packed(k.key); len(rest) > 0; {
-		k.d.args.Reset()
-		if rest = c.Unpack(rest, k.key, &k.d.args); c.Transaction != 0 {
-			return false
-		}
-	}
-	return true
+	return roundOf(rules.Lookup(k.d.Former, k.key)) == indexRound &&
+		!k.d.hasChange(k.key, func(c *rules.Change) bool { return c.Transaction != 0 })
 }
 
 // keepOnly ends the tracking of the keys that are late, or of all others.
