@@ -2,8 +2,6 @@ package cli
 
 import (
 	"errors"
-
-	"github.com/kevydb/kevy/internal/client"
 )
 
 // addrFlags declares --addr together with redis-cli's -p and -a, for the tools that ask the local
@@ -24,9 +22,3 @@ func (t *tool) portToAddr() error {
 	}
 	return t.flags.Set("addr", "127.0.0.1:"+t.value("port"))
 }
-
-// shortServerFlags declares the server of kevy undo.
-func (t *tool) shortServerFlags(usage string) { t.addrFlags(usage) }
-
-// shortEndpoint returns the server of a tool with shortServerFlags.
-func (t *tool) shortEndpoint() (client.Endpoint, error) { return t.endpoint("addr") }

@@ -111,7 +111,7 @@ func defineUndo(t *tool) (check func() error, run func() int) {
 	t.flags.BoolVar(&u.dryRun, "dry-run", false, "only show what would change")
 	t.flags.BoolVarP(&u.yes, "yes", "y", false, "do not ask")
 	u.defineWriteTo()
-	t.shortServerFlags("`server` whose changes are undone")
+	t.addrFlags("`server` whose changes are undone")
 	return u.check, u.run
 }
 
@@ -155,7 +155,7 @@ func (u *undoTool) check() (err error) {
 	if err := u.checkWriteTo(); err != nil {
 		return err
 	}
-	if u.server, err = u.shortEndpoint(); err != nil {
+	if u.server, err = u.endpoint("addr"); err != nil {
 		return err
 	}
 	return u.localTimes()

@@ -107,7 +107,8 @@ func TestRepairGoesFirst(t *testing.T) {
 	})
 }
 
-// TestShortEndsOnlyItsTry: whatever error the cancelled work makes of it, the job gets a *Short.
+// TestShortEndsOnlyItsTry: whatever error the cancelled work makes of it, the job gets a
+// *ShortError.
 func TestShortEndsOnlyItsTry(t *testing.T) {
 	err := Fixed(100).Run(t.Context(), Restore, func(ctx context.Context) error {
 		c := Of(ctx)
@@ -117,7 +118,7 @@ func TestShortEndsOnlyItsTry(t *testing.T) {
 			}
 			return errors.New("the snapshot is damaged")
 		})
-		if short, ok := errors.AsType[*Short](err); !ok || string(short.Key) != "k" || short.Bytes != 20 {
+		if short, ok := errors.AsType[*ShortError](err); !ok || string(short.Key) != "k" || short.Bytes != 20 {
 			t.Errorf("the try ends with %#v", err)
 		}
 		return errors.Join(ctx.Err(), c.Take(nil, 100))

@@ -11,25 +11,25 @@ import (
 	"time"
 )
 
-// Short says that a job needs more memory than the server can spare.
-type Short struct {
+// ShortError says that a job needs more memory than the server can spare.
+type ShortError struct {
 	Limit int64
 	Bytes int64  // at least so many are lacking
 	Key   []byte // that the job was building, or nil
 }
 
-func (s *Short) Error() string {
+func (s *ShortError) Error() string {
 	return s.Refusal("this command") + " Raise the limit, or ask for fewer or smaller keys"
 }
 
 // Refusal returns the first sentence of an error about a job, or about a part of one.
-func (s *Short) Refusal(what string) string {
+func (s *ShortError) Refusal(what string) string {
 	return fmt.Sprintf("OOM %s needs more memory than the server can spare within its limit of %d MB.", what, s.Limit>>20)
 }
 
 // Raise returns by how much the limit must rise to give the lacking bytes. The reserve grows with
 // the limit, and the job itself needs some room.
-func (s *Short) Raise() int64 { return (s.Bytes + 2*smallBytes) * 5 / 4 }
+func (s *ShortError) Raise() int64 { return (s.Bytes + 2*smallBytes) * 5 / 4 }
 
 // Claim is the memory of one job. The job's goroutines may report at the same time. A nil Claim
 // allows everything.
@@ -65,7 +65,7 @@ func Of(ctx context.Context) *Claim {
 }
 
 // Try calls a part of the job, which frees what it has taken before it returns. If memory runs
-// short, that part is cancelled, and the error is a *Short.
+// short, that part is cancelled, and the error is a *ShortError.
 func (c *Claim) Try(ctx context.Context, part func(context.Context) error) error {
 	if c == nil {
 		return part(ctx)
@@ -80,7 +80,7 @@ func (c *Claim) Try(ctx context.Context, part func(context.Context) error) error
 	err := part(ctx)
 	c.Free()
 	c.endTry = outer
-	if short, ok := errors.AsType[*Short](context.Cause(ctx)); ok && err != nil {
+	if short, ok := errors.AsType[*ShortError](context.Cause(ctx)); ok && err != nil {
 		return short
 	}
 	return err
@@ -123,7 +123,7 @@ func (c *Claim) Fits(bytes int64) bool {
 
 // Lacks returns nil if so many bytes would be spare once the job has freed its memory. It is for
 // what outlasts a Try, such as a reply, and ends nothing.
-func (c *Claim) Lacks(bytes int64) *Short {
+func (c *Claim) Lacks(bytes int64) *ShortError {
 	if c == nil || bytes <= c.account.small || c.Fits(bytes-c.held.Load()) {
 		return nil
 	}
@@ -133,7 +133,7 @@ func (c *Claim) Lacks(bytes int64) *Short {
 	}
 	r := c.measure()
 	if lacking := bytes - c.held.Load() - r.Spare; lacking > 0 {
-		return &Short{Limit: r.Limit, Bytes: lacking}
+		return &ShortError{Limit: r.Limit, Bytes: lacking}
 	}
 	return nil
 }
@@ -188,7 +188,7 @@ func (c *Claim) require(key []byte, more int64) error {
 
 	held := c.held.Load()
 	if r.Spare < more {
-		short := &Short{r.Limit, more - r.Spare, bytes.Clone(key)}
+		short := &ShortError{r.Limit, more - r.Spare, bytes.Clone(key)}
 		c.endTry(short)
 		return short
 	}

@@ -15,8 +15,8 @@
 // # When memory is short
 //
 // The claim first has garbage returned to the system. If that is not enough, a repair interrupts
-// the queries, which start again when it has ended. Only then does the job get a *Short. Package
-// history/pass answers that with passes over fewer keys.
+// the queries, which start again when it has ended. Only then does the job get a *ShortError.
+// Package history/pass answers that with passes over fewer keys.
 //
 // # Places
 //

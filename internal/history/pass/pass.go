@@ -76,13 +76,13 @@ func (d *Divider) placeOf(key []byte) uint64 {
 	return command.StopOf(d.Ties.leader(d.Hash(key)), d.Shards)
 }
 
-// TooLarge says that a key does not fit alone, or with the keys that it is tied to.
-type TooLarge struct {
-	spare.Short
+// TooLargeError says that a key does not fit alone, or with the keys that it is tied to.
+type TooLargeError struct {
+	spare.ShortError
 	Tied bool
 }
 
-func (e *TooLarge) Error() string { return e.Refusal(fmt.Sprintf("the key %.100q", e.Key)) }
+func (e *TooLargeError) Error() string { return e.Refusal(fmt.Sprintf("the key %.100q", e.Key)) }
 
 // ErrEnough ends Each early, without an error.
 var ErrEnough = errors.New("pass: no further key is needed")
@@ -101,7 +101,7 @@ func (d *Divider) Each(ctx context.Context, from uint64, run func(context.Contex
 	for from < d.end() {
 		r, room := d.next(from), claim.Room()
 		err := claim.Try(ctx, func(ctx context.Context) error { return run(ctx, r) })
-		short, isShort := errors.AsType[*spare.Short](err)
+		short, isShort := errors.AsType[*spare.ShortError](err)
 		switch width := r.To - r.From; {
 		case errors.Is(err, ErrEnough):
 			return nil
@@ -158,10 +158,10 @@ func (d *Divider) next(from uint64) *Range {
 	return &Range{from, to, d}
 }
 
-func (d *Divider) tooLarge(short *spare.Short) error {
+func (d *Divider) tooLarge(short *spare.ShortError) error {
 	if short.Key == nil {
 		return short
 	}
 	_, tied := d.Ties[d.Hash(short.Key)]
-	return &TooLarge{*short, tied}
+	return &TooLargeError{*short, tied}
 }

@@ -20,7 +20,7 @@ import (
 // Each job first tries all its keys at once. This file has what the jobs need if memory is short,
 // and they take several passes instead.
 
-func isShort(err error) bool { return errors.As(err, new(*spare.Short)) }
+func isShort(err error) bool { return errors.As(err, new(*spare.ShortError)) }
 
 // NewDivider returns a divider for the keys of the store.
 func (p *Past) NewDivider() *pass.Divider {
@@ -113,7 +113,7 @@ func checkReply(ctx context.Context, bytes int64, advice string) error {
 
 // adviseOnKey adds advice to the error for a key that does not fit alone.
 func adviseOnKey(err error, advice string) error {
-	if errors.As(err, new(*pass.TooLarge)) {
+	if errors.As(err, new(*pass.TooLargeError)) {
 		return fmt.Errorf("%w %s, or raise the limit", err, advice)
 	}
 	return err

@@ -48,7 +48,7 @@ func (p *Past) Restore(
 	defer func() { t.As = log.NoCommand }()
 	r := &restore{Past: p, RestoreOptions: o, point: point, which: which, ticket: t, room: room}
 	err := spare.Of(ctx).Try(ctx, r.atOnce)
-	switch short, ok := errors.AsType[*spare.Short](err); {
+	switch short, ok := errors.AsType[*spare.ShortError](err); {
 	case !ok:
 	case len(which.Keys) == 1:
 		err = errors.New(short.Refusal("this key") + " Nothing was changed. Raise the limit")

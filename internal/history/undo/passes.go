@@ -73,8 +73,8 @@ func (r *run) undo(ctx context.Context) error {
 		r.forgetFindings(blank)
 
 		err := r.claim.Try(ctx, func(ctx context.Context) error { return r.inPass(ctx, r.atOnce) })
-		short, isShort := errors.AsType[*spare.Short](err)
-		if !isShort || r.result.Since == "" { // or memory did not even suffice to find the points
+		short, isShort := errors.AsType[*spare.ShortError](err)
+		if !isShort || r.result.Until == "" { // or memory did not even suffice to find the points
 			return adviseOnMemory(err)
 		}
 		since, err := r.fixPoints(ctx)
@@ -136,7 +136,7 @@ func (r *run) fixPoints(ctx context.Context) (since history.Point, err error) {
 
 // inPasses does what atOnce does, for an undo that has run short of memory. It inspects all keys
 // before it writes one, so that a refusal changes nothing.
-func (r *run) inPasses(ctx context.Context, short *spare.Short) error {
+func (r *run) inPasses(ctx context.Context, short *spare.ShortError) error {
 	r.phase.Store(&phase{name: "reading"})
 	p := &passes{divider: r.NewDivider()}
 	p.divider.Ties, p.keys = pass.Ties{}, p.divider.Nothing()
@@ -252,23 +252,23 @@ func (r *run) writePass() error {
 
 // adviseOnMemory says what to do about keys that don't fit the memory even in a pass of their own.
 func adviseOnMemory(err error) error {
-	if short, ok := errors.AsType[*spare.Short](err); ok {
+	if short, ok := errors.AsType[*spare.ShortError](err); ok {
 		return errors.New(short.Refusal("this undo") +
 			" Nothing was changed. Select fewer changes with PREFIX (--prefix), or raise the limit")
 	}
-	large, ok := errors.AsType[*pass.TooLarge](err)
+	large, ok := errors.AsType[*pass.TooLargeError](err)
 	switch {
 	case !ok:
 		return err
 	case large.Tied:
-		return errTied(&large.Short, fmt.Sprintf("the transactions around the key %.100q", large.Key))
+		return errTied(&large.ShortError, fmt.Sprintf("the transactions around the key %.100q", large.Key))
 	}
 	return fmt.Errorf("%w Nothing was changed. Raise the limit, or use EXCEPT (--except-prefix), which leaves out "+
 		"all keys that begin with that name", err)
 }
 
 // errTied refuses transactions that share so many keys that they don't fit one pass.
-func errTied(short *spare.Short, which string) error {
+func errTied(short *spare.ShortError, which string) error {
 	return errors.New(short.Refusal("undoing "+which+" as a whole") +
 		" Nothing was changed. Undo them key by key with PARTIAL (--partial)")
 }
