@@ -26,6 +26,11 @@ func (r *run) measure() (grow int64, err error) {
 	key, working := r.tiedKey, r.tiedBytes+mostCopies*held
 	if !r.claim.Fits(working + grow) {
 		key, working = r.workingMemory()
+
+		// A key that only just fits now must not be refused when others are written already.
+		if r.passes != nil && r.passes.stage == inspecting && !r.req.DryRun {
+			working += working / 2
+		}
 		if err := r.claim.Expect(key, working); err != nil {
 			return 0, err
 		}
@@ -35,7 +40,7 @@ func (r *run) measure() (grow int64, err error) {
 		return r.exactGrowth()
 	case r.req.DryRun:
 		return 0, nil
-	case r.passes.isWriting():
+	case r.passes.isWriting() && r.claim.Fits(working+min(grow, r.passes.gross)):
 		grow = min(grow, r.passes.gross)
 	case r.passes != nil || r.req.Evict || r.Fits(grow) != nil || !r.claim.Fits(working+grow):
 		if grow, err = r.exactGrowth(); err != nil {

@@ -179,6 +179,9 @@ func (r *run) inPasses(ctx context.Context, short *spare.ShortError) error {
 	if p.late && err == nil {
 		err = r.eachPass(ctx, writingLate, r.writePass)
 	}
+	if r.result.Keys == 0 {
+		return adviseOnMemory(err)
+	}
 	return err
 }
 

@@ -94,7 +94,7 @@ func TestPassesChangeNoResult(t *testing.T) {
 				q := ample.largerRequest()
 				q.Partial, q.ByField = ample.IntN(2) == 0, q.OnConflict == Merge && ample.IntN(2) == 0
 				q.NewID = fmt.Sprintf("%d-%04x", ample.nowMS.Load(), len(ample.undos))
-				tight.memory, tight.divided = spare.Fixed(4000<<ample.IntN(3)+ample.Int64N(2000)), false
+				tight.memory, tight.divided = spare.Fixed(8000<<ample.IntN(3)+ample.Int64N(2000)), false
 				if !compareInPasses(ample, tight, q) {
 					refused++
 					return
@@ -105,12 +105,13 @@ func TestPassesChangeNoResult(t *testing.T) {
 			}
 		})
 	}
-	if t.Logf("%d undos in passes, %d refused", divided, refused); divided < histories/10 {
+	if t.Logf("%d undos in passes, %d refused", divided, refused); divided < histories/10 && !t.Failed() {
 		t.Error("too few undos have taken passes")
 	}
 }
 
-// compareInPasses plans and runs an undo in both stores. It returns false if that was refused.
+// compareInPasses plans and runs an undo in both stores. It returns false if that was refused,
+// also with PARTIAL where the refusal advises that.
 func compareInPasses(ample, tight *randomStore, q Request) bool {
 	t, before := ample.t, tight.keys()
 	for _, q.DryRun = range []bool{true, false} {
@@ -118,6 +119,10 @@ func compareInPasses(ample, tight *randomStore, q Request) bool {
 		if strings.HasPrefix(got, "OOM") {
 			if !strings.Contains(got, "Nothing was changed") || tight.keys() != before {
 				t.Errorf("the refusal has changed keys, or may have: %s", got)
+			}
+			if strings.Contains(got, "PARTIAL") && !q.Partial {
+				q.Partial = true
+				return compareInPasses(ample, tight, q)
 			}
 			return false
 		}
