@@ -149,7 +149,7 @@ func (w *jsonWriter) layout(t *Table) int {
 	return asObject
 }
 
-// scalar writes a value that is no table.
+// scalar writes any value other than a table.
 func (w *jsonWriter) scalar(v Value) {
 	switch {
 	case v.isString():

@@ -42,7 +42,7 @@ func (r *round) each(c wire.Client, lines ...string) {
 	}
 }
 
-// badDeploy writes the keys and spoils them. An increment that is taken back twice would show.
+// badDeploy writes the keys and spoils them. Its counters show if a change is reverted twice.
 func badDeploy(t *testing.T, nodes ...*group.Node) *deploy {
 	d := &deploy{round: &round{t: t, prefix: "{a}:", nodes: nodes}}
 	conn, err := d.dial()

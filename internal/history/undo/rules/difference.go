@@ -44,8 +44,7 @@ const (
 )
 
 // nextMatch finds where a text agrees with a base again: text[fresh:] begins as base[from:] does.
-// at is the place in the base that corresponds to the start of the text. If there is no match,
-// fresh is len(text).
+// The text is expected to begin at base[at]. If there is no match, fresh is len(text).
 func nextMatch(base []byte, at int, text []byte) (fresh, from int) {
 	if len(base) == 0 {
 		return len(text), 0

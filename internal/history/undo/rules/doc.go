@@ -179,7 +179,8 @@
 // Each save of a series has an index, but the whole series has one place in Plan.Changes. The
 // method at finds the change with an index, or its series. That is enough to learn that a change is
 // no increment, is not undone, or is in no matching transaction. trial.exactly finds the save
-// itself. A save that an earlier undo has taken back needs marks, so Expand takes it out first.
+// itself. If an earlier undo has reverted a save, that save must be marked. A series can't hold
+// marks, so Expand first moves the save out of it.
 //
 // # Transactions
 //

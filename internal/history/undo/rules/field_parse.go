@@ -9,7 +9,7 @@ import (
 // before it has saved, so that text is neither copied nor parsed again.
 type saveParser struct {
 	text   string           // the last saved one
-	object *jsonfield.Value // nil if that text is no JSON object
+	object *jsonfield.Value // nil unless that text is a JSON object
 
 	parsers [2]jsonfield.Parser // they take turns
 	turn    int                 // the one that holds the object

@@ -20,8 +20,8 @@ type tally struct {
 // partly may lack its parts. A tally is valid until the next one.
 func (v *verdict) allTallies(needsParts bool) iter.Seq[tally] {
 	return func(yield func(tally) bool) {
-		// In a merge by field, a save that has changed nothing after one that has is taken back too. It
-		// has carried the damage, so a later plain undo must not repeat it.
+		// A merge by field also reverts a save that only writes the bad value again. A later plain undo
+		// must not replay that save.
 		takesSaves := false
 		for range v.claimedParts {
 			takesSaves = v.byField && v.merges
@@ -41,8 +41,8 @@ func (v *verdict) allTallies(needsParts bool) iter.Seq[tally] {
 // tallyByFrame returns the tallies of the changes outside series. Changes with the same ID count as
 // one frame.
 //
-// A tally's takenBack has the parts on which the frame is taken back, and partly says that the
-// frame has other parts too. With Keep, "bad HSET h a 1 b 1, HSET h b 2" gives a and true.
+// In a tally, takenBack lists the reverted parts of the frame. partly is true if the frame has
+// other parts too. With Keep, "bad HSET h a 1 b 1, HSET h b 2" gives a and true.
 func (v *verdict) tallyByFrame(takesSaves bool) []tally {
 	tallies, placeOf := v.memory.tallies.Room(1), map[log.Cursor]int{}
 	tallyOf := func(index int) *tally {
@@ -141,7 +141,7 @@ func (v *verdict) tallySeries(needsParts, takesSaves bool) (s seriesTallies) {
 		}
 	}
 
-	// Only now is it known which saves are taken back on single parts.
+	// Saves that are reverted part by part come last, because their extents must be complete.
 	for _, p := range v.parts {
 		for _, index := range p.claims {
 			if e := s.extent[index]; v.outcomes[p.number] == takenBack && (e == partly || (e == wholly && needsParts)) {

@@ -82,8 +82,8 @@ type seriesBase struct {
 	misses int // the number of saves in a row that had little in common with their base
 }
 
-// The search for matches is slow if there are none, as in encrypted sessions. So after maxMisses
-// such saves in a row, only one of retryEvery is compared with its base.
+// Comparing a save with its base is slow if they have no bytes in common, as with encrypted
+// sessions. After maxMisses such saves in a row, only one save in retryEvery is compared.
 const maxMisses, retryEvery = 3, 16
 
 // emptySeries returns a packed series without saves. first will be its first one.

@@ -102,8 +102,8 @@ func (t *Timeline) fits(c *Change) bool {
 
 // push appends a change without condensing it. fits says whether it may join a series.
 func (t *Timeline) push(c *Change, fits, mayShorten bool) {
-	// A record names changes by their frames, so the two of "MSET k 1 k 2" stay out. So does the
-	// change before an undo, which that undo has taken back if it has no record.
+	// A record names changes by their frames, so the two of "MSET k 1 k 2" stay out. The change
+	// right before an undo stays out too: an undo without a record has reverted that change.
 	sameFrame := c.ID == t.lastID
 	switch {
 	case !t.lastFits || sameFrame || c.ByUndo():
