@@ -197,10 +197,10 @@ func TestSilentBucketHoldsUpNoRepair(t *testing.T) {
 	c.want("PAST.RESTORE "+then+" KEY k", ":1")
 }
 
-// TestFieldOfALargeHash: the undo of one field needs three copies of its key, and that of a list's
-// element many more.
+// TestFieldOfALargeHash: the undo of one field needs a few copies of its key, and that of a list's
+// element many more. The hash seed decides which of the two gets the first pass.
 func TestFieldOfALargeHash(t *testing.T) {
-	a := &accident{client: start(t, testOptions{room: 2500 << 10}).client()}
+	a := &accident{client: start(t, testOptions{room: 3600 << 10}).client()}
 	text := strings.Repeat("x", 1000)
 	a.each("HSET h # "+text, "RPUSH l "+text)
 	undo := "PAST.UNDO SINCE " + moment()
