@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"strconv"
 	"strings"
-
-	"github.com/tidwall/gjson"
 )
 
 // Equal reports whether two values are the same. Numbers must be spelled alike: a program that
@@ -20,7 +18,7 @@ func equal(a, b *Value, byAmount bool) bool {
 	case a == nil || b == nil || a.isObject != b.isObject || len(a.items) != len(b.items):
 		return false
 	case a.text[0] == '"' && b.text[0] == '"':
-		return unescaped(gjson.Parse(a.text)) == unescaped(gjson.Parse(b.text))
+		return unescaped(a.text) == unescaped(b.text)
 	case a.isNumber() && b.isNumber():
 		return byAmount && amountOf(a.text) == amountOf(b.text)
 	case !a.isObject && (a.text[0] != '[' || b.text[0] != '['):

@@ -67,6 +67,32 @@ func decoded(t *testing.T, text string) (members map[string]any) {
 	return members
 }
 
+// FuzzMembers compares the members of an object with those that the standard library finds.
+func FuzzMembers(f *testing.F) {
+	f.Add(` { "a\\" : "\"}\\" , "b":[1,[{"c":"]"}],true ],"\u00e9":{ "d":-1e3}, "":null }` + "\n")
+	f.Fuzz(func(t *testing.T, text string) {
+		var check func(v *Value)
+		check = func(v *Value) {
+			var want map[string]json.RawMessage
+			joined, err := v.opening(), json.Unmarshal([]byte(v.text), &want)
+			for i, item := range v.items {
+				if v.isObject && !strings.Contains(item.name, "\xff") && string(want[item.name]) != item.text {
+					t.Fatalf("the member %q of %s is %s (%v)", item.name, v.text, item.text, err)
+				}
+				if joined += item.head + item.text; item.text[0] == '{' || item.text[0] == '[' {
+					check(&v.items[i])
+				}
+			}
+			if !json.Valid([]byte(v.text)) || (v.isObject && joined+v.tail != v.text) {
+				t.Fatalf("the pieces of %q are %q", v.text, joined+v.tail)
+			}
+		}
+		if v := new(Parser).Object(text); v != nil {
+			check(v)
+		}
+	})
+}
+
 func FuzzRebase(f *testing.F) {
 	f.Add(`{"p":0,"n":{"a":[1]}}`, ` { "n" : {"b":"\u00e9\\"} , "p":0e1 }`, `{"x":null,"p":4.50,"n":{}}`)
 	f.Add(`{}`, `{"":{"":{}}}`, `{"a":1,"b":"\ud83d\ude00"}`)

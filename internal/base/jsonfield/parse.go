@@ -74,6 +74,7 @@ func (p *Parser) Object(text string) *Value {
 	if !p.parseItems(v) {
 		return nil
 	}
+	v.text, v.tail = text, text[len(v.text)-len(v.tail):] // with the space after the object
 	return v
 }
 
@@ -101,34 +102,72 @@ func isTooDeep(text string) bool {
 // opening returns the text of an object or array up to and including its opening bracket.
 func (v *Value) opening() string { return v.text[:len(v.text)-len(strings.TrimLeft(v.text, space))+1] }
 
-// parseItems fills in a valid object or array from its text. It returns false for a repeated name.
+// parseItems fills in the valid object or array with which v.text begins, and cuts that text off
+// after it. It returns false for a repeated name.
+//
+// gjson's ForEach would read each string byte by byte, and once more for each object around it.
 func (p *Parser) parseItems(v *Value) bool {
 	first, end := len(p.open), len(v.opening())
 	v.isObject = v.text[end-1] == '{'
-	unique := true
-	gjson.Result{Type: gjson.JSON, Raw: v.text}.ForEach(func(name, value gjson.Result) bool {
-		item := Value{text: value.Raw}
+	defer func() { p.open = p.open[:first] }()
+
+	at := nextToken(v.text, end)
+	for ; v.text[at] != '}' && v.text[at] != ']'; at = nextToken(v.text, end) {
+		var item Value
 		if v.isObject {
-			item.name, item.head = unescaped(name), v.text[end:value.Index]
-			end = value.Index + len(value.Raw)
+			name := scalarAt(v.text[at:])
+			at = nextToken(v.text, at+len(name))
+			item.name, item.head = unescaped(name), v.text[end:at]
 		}
-		unique = value.Type != gjson.JSON || p.parseItems(&item)
-		p.open = append(p.open, item)
-		return unique
-	})
-	v.items, v.tail = p.values.Clone(p.open[first:]), v.text[end:]
-	p.open = p.open[:first]
-	return unique && (!v.isObject || v.indexNames())
+		if item.text = v.text[at:]; item.text[0] != '{' && item.text[0] != '[' {
+			item.text = scalarAt(item.text)
+		} else if !p.parseItems(&item) {
+			return false
+		}
+		p.open, end = append(p.open, item), at+len(item.text)
+	}
+	v.items, v.text, v.tail = p.values.Clone(p.open[first:]), v.text[:at+1], v.text[end:at+1]
+	return !v.isObject || v.indexNames()
+}
+
+// nextToken returns the index of the next value, name or closing bracket in a valid text.
+func nextToken(text string, from int) int {
+	for text[from] <= ' ' || text[from] == ',' || text[from] == ':' {
+		from++
+	}
+	return from
+}
+
+// scalarAt returns the string, number or word with which the rest of a valid object begins.
+func scalarAt(rest string) string {
+	end := 1
+	if rest[0] != '"' {
+		for rest[end] > ' ' && rest[end] != ',' && rest[end] != '}' && rest[end] != ']' {
+			end++
+		}
+		return rest[:end]
+	}
+
+	// A quote is escaped after an odd number of backslashes: "a\\" ends, and "a\" does not.
+	for ; ; end++ {
+		end += strings.IndexByte(rest[end:], '"')
+		if backslashes := end - len(strings.TrimRight(rest[:end], `\`)); backslashes%2 == 0 {
+			return rest[:end+1]
+		}
+	}
 }
 
 // unescaped returns a text that is the same for two spellings of a JSON string. Each half of a
 // surrogate pair on its own decodes to U+FFFD, so "\ud800" and "\ud801" keep their spellings.
-func unescaped(s gjson.Result) string {
-	hasEscapes := len(s.Raw) != len(s.Str)+len(`""`)
-	if hasEscapes && strings.Contains(s.Str, "\ufffd") && strings.Contains(strings.ToLower(s.Raw), `\ud`) {
-		return "\xff" + s.Raw // no decoded text has that byte
+func unescaped(quoted string) string {
+	if strings.IndexByte(quoted, '\\') < 0 {
+		return quoted[1 : len(quoted)-1]
 	}
-	return s.Str
+	text := gjson.Parse(quoted).Str
+	if strings.Contains(text, "\ufffd") && strings.Contains(strings.ToLower(quoted), `\ud`) {
+		return "\xff" + quoted // no decoded text has that byte
+	}
+	return text
 }
 
 // fewMembers is the number of members up to which a search is cheaper than making a map.
