@@ -150,7 +150,7 @@ func (t *trial) repeatSave(c *Change, id Part, loaded Value, text []byte) (done 
 	}
 
 	m := t.memory
-	before, after := m.saves.parse(loaded.Text, text)
+	before, after := m.saves.parse(loaded.Text, string(text))
 	if before == nil || after == nil {
 		return false, nil
 	}

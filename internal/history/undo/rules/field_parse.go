@@ -17,12 +17,12 @@ type saveParser struct {
 
 // parse returns the objects of a loaded and a saved text, or nil for a text that is none. They are
 // valid until the next call.
-func (p *saveParser) parse(loaded string, saved []byte) (before, after *jsonfield.Value) {
+func (p *saveParser) parse(loaded, saved string) (before, after *jsonfield.Value) {
 	if loaded != p.text {
 		p.parseNext(loaded)
 	}
 	before = p.object
-	p.parseNext(string(saved))
+	p.parseNext(saved)
 	return before, p.object
 }
 

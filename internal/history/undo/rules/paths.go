@@ -71,7 +71,11 @@ func (k *Plan) textsOf(step []Change) (parts []Part) {
 func (k *Plan) readLoaded(parts []Part) []Value {
 	values := make([]Value, len(parts))
 	for i, id := range parts {
-		values[i] = Lookup(k.loaded, k.Key).read(id)
+		if loaded := Lookup(k.loaded, k.Key); id.Type == state.TypeString {
+			values[i] = k.Memory.saves.readString(loaded)
+		} else {
+			values[i] = loaded.read(id)
+		}
 		values[i].TTL = state.NoDeadline
 	}
 	return values
@@ -86,8 +90,8 @@ func (m *Memory) diff(id Part, from, to Value, f func(path jsonfield.Path, from,
 	if id.Type == state.TypeHash {
 		start = jsonfield.Path{id.Name}
 	}
-	before, after, ok := m.objects(from.Text, to.Text)
-	if !ok {
+	before, after := m.saves.parse(from.Text, to.Text)
+	if before == nil || after == nil {
 		f(start, from, to)
 		return
 	}
