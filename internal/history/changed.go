@@ -172,7 +172,7 @@ func (h *History) addState(c *candidates, pl *Plan, shard, db int) error {
 	if len(swaps) > 0 && err == nil { // the keys have come from other databases
 		_, swaps, err = h.addFrames(c, shard, AllDatabases, s.From, s.To)
 	}
-	if err != nil || pl.base.set == nil {
+	if err != nil || pl.base.set == nil || !h.touches(shard) {
 		return err
 	}
 
@@ -236,6 +236,9 @@ func (h *History) checkSearch(c *candidates, n uint64) error {
 func (h *History) addFrames(
 	c *candidates, shard, db int, from, to log.Cursor,
 ) (flushed bool, swaps []effect.Effect, err error) {
+	if !h.touches(shard) {
+		return false, nil, nil
+	}
 	q := new(Query)
 	if len(c.prefix) > 0 {
 		q.Prefixes = [][]byte{c.prefix}
