@@ -126,7 +126,8 @@ func (p *Parser) parseItems(v *Value) bool {
 		}
 		p.open, end = append(p.open, item), at+len(item.text)
 	}
-	v.items, v.text, v.tail = p.values.Clone(p.open[first:]), v.text[:at+1], v.text[end:at+1]
+	v.items = p.values.Clone(p.open[first:])
+	v.text, v.tail = v.text[:at+1], v.text[end:at+1]
 	return !v.isObject || v.indexNames()
 }
 
