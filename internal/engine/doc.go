@@ -6,6 +6,7 @@
 //	keyspaces   the databases of one shard, and their frozen views
 //	upkeep      schedules snapshots; keeps, prunes and erases history
 //	diskbudget  admits and throttles writes when the disk fills
+//	pace        slows writes down when open views take the spare memory
 //	snapwriter  turns frozen views into a snapshot set
 //	catalog     relates the snapshot sets of a directory to its log
 //	aside       the aside directories: history that the log itself can't keep

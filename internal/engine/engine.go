@@ -14,6 +14,7 @@ import (
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine/catalog"
 	"github.com/kevydb/kevy/internal/engine/diskbudget"
+	"github.com/kevydb/kevy/internal/engine/pace"
 	"github.com/kevydb/kevy/internal/engine/snapwriter"
 	"github.com/kevydb/kevy/internal/engine/summary"
 	"github.com/kevydb/kevy/internal/engine/upkeep"
@@ -119,6 +120,7 @@ type Engine struct {
 	// Housekeeping: see upkeep.go.
 	disk   *diskbudget.Budget
 	writer *snapwriter.Writer
+	pacer  *pace.Pacer
 	keeper *upkeep.Keeper
 	gate   *removal.Gate
 

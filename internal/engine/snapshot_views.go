@@ -78,6 +78,14 @@ func (v *Views) Digest(prefix []byte) (keys int, digest string) {
 	return keys, command.FormatDigest(sum)
 }
 
+// Keys returns the number of keys in all databases.
+func (v *Views) Keys() (n int) {
+	for _, sh := range v.shards {
+		n += sh.Keys()
+	}
+	return n
+}
+
 // Database returns the views of a database, in the order of the shards. Shards where it has no keys
 // may be left out, but never for database 0. Each view belongs to one goroutine at a time.
 func (v *Views) Database(db int) (list []*state.View) {

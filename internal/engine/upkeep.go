@@ -7,6 +7,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/engine/diskbudget"
 	"github.com/kevydb/kevy/internal/engine/keyspaces"
+	"github.com/kevydb/kevy/internal/engine/pace"
 	"github.com/kevydb/kevy/internal/engine/snapwriter"
 	"github.com/kevydb/kevy/internal/engine/upkeep"
 	"github.com/kevydb/kevy/internal/vfs/removal"
@@ -28,6 +29,27 @@ func (e *Engine) MemorySets() *upkeep.MemorySets { return e.keeper.Memory }
 // Disk returns the budget that admits and throttles writes when the disk fills.
 func (e *Engine) Disk() *diskbudget.Budget { return e.disk }
 
+// Pacer returns the part of the store that slows writes down when views take the spare memory.
+func (e *Engine) Pacer() *pace.Pacer { return e.pacer }
+
+// shardMemory returns what the pacer observes. It locks each shard for a moment.
+func (e *Engine) shardMemory() []pace.Shard {
+	all := make([]pace.Shard, len(e.shards))
+	for i, sh := range e.shards {
+		sh.locked(func() {
+			s := &all[i]
+			s.Keys = sh.dbs.UsedBytes()
+			for _, ks := range sh.dbs.All() {
+				m := ks.Memory()
+				s.Allocated += m.Allocated
+				s.Kept += m.Deferred
+				s.Holes += m.Spans - m.Allocated
+			}
+		})
+	}
+	return all
+}
+
 // setUpKeeper connects the housekeeping to the engine. The log need not be open yet.
 func (e *Engine) setUpKeeper() {
 	o := &e.opt
@@ -38,8 +60,9 @@ func (e *Engine) setUpKeeper() {
 		Poll:  func() { e.keeper.Poll() },
 	})
 	e.writer = &snapwriter.Writer{FS: e.fs, InMemory: e.InMemory(), Check: e.consistency.checkShard, Allow: e.allow}
+	e.pacer = pace.New(e.shardMemory, e.logger)
 	e.keeper = upkeep.New(upkeepStore{e}, upkeep.Options{
-		FS: e.fs, Logger: e.logger, Gate: e.gate, Disk: e.disk, Writer: e.writer,
+		FS: e.fs, Logger: e.logger, Gate: e.gate, Disk: e.disk, Writer: e.writer, Pacer: e.pacer,
 		InMemory: e.InMemory(), ReadOnly: o.readOnly, InGroup: o.Rounds,
 		Policy: o.Snapshots, Chosen: o.Chosen, AuditHold: o.AuditHold, DigestSets: o.DigestSets, AfterSave: e.collect,
 	})

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/engine/pace"
 	"github.com/kevydb/kevy/internal/replica/toredis"
 	"github.com/kevydb/kevy/log"
 )
@@ -75,6 +76,9 @@ type RedisReplicaOptions struct {
 	// Send passes bytes to the replica, and returns when more may be sent. The bytes must not be
 	// changed afterwards.
 	Send func(b []byte) error
+	// Disconnect closes the connection, so that Send fails. It must not block. It may be nil if no
+	// pacer runs.
+	Disconnect func()
 	// Warn warns the operator about the replica. It may be nil.
 	Warn func(text string)
 }
@@ -258,6 +262,13 @@ func (r *RedisReplica) sendCopy(views *engine.Views) error {
 	}
 	write := func(w io.Writer) error { return toredis.WriteRDB(w, views, file) }
 
+	// The views stay open for as long as the replica takes, so writes may have to wait for it.
+	file.Pace = r.link.primary.eng.Pacer().Begin(pace.Job{
+		What: "copy for " + r.link.addr, Keys: views.Keys(), Client: r.link.addr, Disconnect: r.o.Disconnect,
+	})
+	defer file.Pace.End()
+	send := func(b []byte) error { return file.Pace.Send(func() error { return r.o.Send(b) }) }
+
 	if !r.o.Sync {
 		if err := r.o.Send(fmt.Appendf(nil, "+FULLRESYNC %s 0\r\n", r.o.ID)); err != nil {
 			return err
@@ -270,7 +281,8 @@ func (r *RedisReplica) sendCopy(views *engine.Views) error {
 	head := fmt.Appendf(nil, "$EOF:%s\r\n", mark)
 	if !r.o.EOF {
 		// The length comes first, and the file may not fit into memory. So it is made twice.
-		n := counter{send: r.o.Send, alive: time.Now()}
+		file.Pace.Repeat(views.Keys())
+		n := counter{send: send, alive: time.Now()}
 		if err := write(&n); err != nil {
 			return err
 		}
@@ -280,7 +292,7 @@ func (r *RedisReplica) sendCopy(views *engine.Views) error {
 	if err := r.o.Send(head); err != nil {
 		return err
 	}
-	if err := write(redisSender(r.o.Send)); err != nil {
+	if err := write(redisSender(send)); err != nil {
 		return err
 	}
 
@@ -289,7 +301,7 @@ func (r *RedisReplica) sendCopy(views *engine.Views) error {
 	r.selected = anyDatabase
 	r.link.primary.note(r, streamMark{at: views.Cursors(), selected: r.selected})
 	r.copied = true
-	return r.o.Send([]byte(mark))
+	return send([]byte(mark))
 }
 
 // counter is a writer that only counts bytes. Meanwhile it sends empty lines, as Redis does while
@@ -313,8 +325,16 @@ func (n *counter) Write(b []byte) (int, error) {
 // redisSender is a writer that sends copies of what is written.
 type redisSender func(b []byte) error
 
-// Write implements io.Writer.
-func (s redisSender) Write(b []byte) (int, error) { return len(b), s(slices.Clone(b)) }
+// Write implements io.Writer. It sends a long value in pieces, so that each call of s is short
+// while the replica reads.
+func (s redisSender) Write(b []byte) (int, error) {
+	for piece := range slices.Chunk(b, streamBytes) {
+		if err := s(slices.Clone(piece)); err != nil {
+			return 0, err
+		}
+	}
+	return len(b), nil
+}
 
 // flush sends the gathered commands, and records the positions in the logs after them.
 func (r *RedisReplica) flush() error {

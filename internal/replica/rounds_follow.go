@@ -197,6 +197,7 @@ func (x *receiver) receive(ctx context.Context) error {
 	}
 	x.commit(committed)
 	x.r.o.Engine.Disk().Throttle()
+	x.r.awaitMemory()
 	return nil
 }
 

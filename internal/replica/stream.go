@@ -141,9 +141,13 @@ func (r *Replica) applyAll(ctx context.Context, a *engine.Applier, replies <-cha
 		}
 
 		r.progress(reply, a.Frames()-counted, !begun)
+		wrote := a.Frames() > counted
 		begun, counted = true, a.Frames()
 		if err := from.applied(reply); err != nil {
 			return err
+		}
+		if wrote {
+			r.awaitMemory()
 		}
 
 		if r.o.Node != nil {

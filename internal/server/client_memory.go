@@ -103,6 +103,7 @@ func (h handler) Unsent(c *resp.Conn) {
 	s.pub.Output = c.Unsent()
 	s.pub.count(&h.srv.clientMemory)
 	s.pub.mu.Unlock()
+	h.srv.unread.Queued(&s.unread, c.Unsent())
 	h.srv.evictClients()
 }
 

@@ -25,6 +25,7 @@
 //	sentinel     sentinel-port: tells clients who the primary is
 //	role         whether the server is a primary or a replica; promotion and FAILOVER
 //	memory       measures memory; maxmemory and maxmemory-clients
+//	unread       disconnects clients that leave replies unread, when memory is short
 //	stats        counters and latencies; the data of SLOWLOG, LATENCY, HOTKEYS and MONITOR
 //	diagnose     the replies of SLOWLOG, COMMANDLOG, LATENCY, HOTKEYS and MEMORY
 //	metrics      the Prometheus metrics, in one table
@@ -52,7 +53,7 @@
 //	cmd_                   commands of the server itself, such as CONFIG and MULTI
 //	client_                CLIENT, and what clients get besides replies
 //	script_                how scripts run alongside other commands
-//	memory_                the settings of maxmemory and of encodings
+//	memory_                the settings of maxmemory and of encodings; what happens near the limit
 //	repl_                  REPLICAOF, FAILOVER, WAIT, and the commands of replicas
 //	group_                 the server as a node of a replica group
 //	cluster_               the server as a node of a cluster: routing, moves of slots

@@ -22,6 +22,7 @@ func (srv *Server) sample() *metrics.Sample {
 		Incidents:     srv.opt.Incidents.Counts(),
 		Audit:         srv.opt.Auditor.Status(),
 		Certificate:   srv.certificate(),
+		MemoryWaits:   srv.eng.Pacer().Status(),
 		Syncs:         srv.disk.Status(),
 		ForgetPending: len(srv.forgetPending()),
 	}

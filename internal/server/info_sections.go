@@ -131,6 +131,11 @@ func (r *report) memory() {
 	r.field("mem_allocator", "go-arena")
 	r.field("active_defrag_running", bit(r.stats.Compacting))
 	r.fields("lazyfree_pending_objects", r.stats.LazyPending, "lazyfreed_objects", r.stats.LazyFreed)
+
+	// These are kevy's own.
+	waits := r.srv.eng.Pacer().Status()
+	r.fields("memory_waits", waits.Waits, "memory_wait_ms", waits.Waited.Milliseconds(),
+		"memory_needed", waits.Needed, "memory_needed_human", infotext.Size(waits.Needed))
 }
 
 func (r *report) cpu() {

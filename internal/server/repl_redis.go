@@ -102,6 +102,7 @@ func (s *session) serveRedisReplica(o replica.RedisReplicaOptions) {
 	if (o.Sync || o.CopyOnly) && o.Fields == replica.FieldsUnsaid && dumpForm(srv.config()) == rdb.Valkey {
 		o.Fields = replica.FieldsValkey
 	}
+	o.Disconnect = s.conn.Close
 	o.Warn = func(text string) { srv.log.Warn(text, "replica", addr) }
 
 	// From now on the connection belongs to the replica, with a new link.

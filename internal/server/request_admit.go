@@ -26,6 +26,7 @@ const (
 	gateCluster                       // cluster-enabled is set
 	gateNoMarker                      // the node has no marker that the cluster's topology has confirmed
 	gateDisk                          // the disk is slow
+	gateViews                         // open views have taken the spare memory
 	gateFailure                       // a test wants all commands to fail
 
 	gatePause    = gatePauseWrite | gatePauseAll
@@ -144,6 +145,7 @@ func (s *session) stopped(cmd *command.Command, args [][]byte, gate uint32) bool
 		s.gate&gateSubscriber != 0 && s.onlySubscribes(cmd) ||
 		gate&gatePause != 0 && s.postponed(cmd, args, gate) ||
 		gate&gateClaims != 0 && s.awaitsClaim(cmd, args) ||
+		(gate&gateViews != 0 && s.awaitsMemory(cmd, args, gate)) ||
 		(gate&gateDisk != 0 && s.awaitsDisk(cmd, args))
 }
 

@@ -231,12 +231,31 @@ func (s *session) mayWrite(cmd *command.Command, args [][]byte) bool {
 	return flags&(command.Write|command.MayReplicate) != 0
 }
 
+// awaitsMemory postpones a write while open views have taken the spare memory. A script on a
+// replica can't write.
+func (s *session) awaitsMemory(cmd *command.Command, args [][]byte, gate uint32) bool {
+	logs := s.logs(cmd, args) && !s.multi.on
+	if cmd.Name == "exec" {
+		logs = slices.ContainsFunc(s.multi.queue, func(q engine.Queued) bool { return s.logs(q.Cmd, q.Args) })
+	}
+	if !logs || gate&gateReplica != 0 || !s.srv.memoryQueue.Postpone(&postponed{s: s, cmd: cmd, args: args, brief: true}) {
+		return false
+	}
+	s.srv.eng.Pacer().CountWait()
+	return true
+}
+
+// logs reports whether a command is a write, or a script that may be one.
+func (s *session) logs(cmd *command.Command, args [][]byte) bool {
+	flags := s.flagsOf(cmd, args)
+	return flags&command.Write != 0 || (flags&command.MayReplicate != 0 && cmd.Group == "scripting")
+}
+
 // awaitsDisk postpones a write for which a slow disk has not reserved space yet.
 func (s *session) awaitsDisk(cmd *command.Command, args [][]byte) bool {
 	srv, demand := s.srv, engine.Demand{}
 	add := func(cmd *command.Command, args [][]byte) {
-		flags := s.flagsOf(cmd, args)
-		if flags&command.Write != 0 || (flags&command.MayReplicate != 0 && cmd.Group == "scripting") {
+		if s.logs(cmd, args) {
 			srv.eng.AddDemand(&demand, cmd, args)
 		}
 	}

@@ -51,6 +51,8 @@ func (h handler) Closed(c *resp.Conn, cause error) {
 	h.srv.routing.held.Forget(s.id)
 	h.srv.scripts.gate.Forget(s.id)
 	h.srv.diskQueue.Forget(s.id)
+	h.srv.memoryQueue.Forget(s.id)
+	h.srv.unread.Forget(&s.unread)
 	defer s.loop.connClosed()
 
 	s.loop.gate.Enter()

@@ -83,9 +83,14 @@ func (s *session) drainInbox() {
 	}
 	b := &s.inbox
 	b.mu.Lock()
-	items := b.items
+	items, bytes := b.items, b.bytes
 	b.items, b.bytes, b.spare = b.spare, 0, nil
 	b.mu.Unlock()
+
+	// One turn can copy the messages for all subscribers, so a check at its end would be late.
+	if s.srv.unread.Replied(&s.unread, bytes); s.unread.Evicted() {
+		return
+	}
 	for i := range items {
 		s.sendItem(&items[i])
 	}

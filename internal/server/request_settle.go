@@ -58,6 +58,7 @@ func (h handler) EndTurn(touched []*resp.Conn) {
 		if s.outbox.ready != nil {
 			s.sendOutbox()
 		}
+		h.srv.unread.Replied(&s.unread, len(c.W.Buf))
 		if s.delay.hold {
 			s.delay.hold, s.delay.held = false, true
 			c.Hold()

@@ -35,6 +35,7 @@ import (
 	"github.com/kevydb/kevy/internal/server/role"
 	"github.com/kevydb/kevy/internal/server/stats"
 	"github.com/kevydb/kevy/internal/server/tracking"
+	"github.com/kevydb/kevy/internal/server/unread"
 	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
@@ -135,6 +136,8 @@ type Server struct {
 	memory       *memory.Meter
 	clientMemory memory.Clients
 	bounds       outputBounds
+	memoryQueue  pause.Memory
+	unread       *unread.Watch
 
 	// Statistics.
 	stats          *stats.Counters
@@ -181,6 +184,7 @@ func New(o Options) (*Server, error) {
 	srv.audit = audit.New(srv.log)
 	srv.system = spare.NewSystem(os.DirFS("/"), func() int64 { return srv.config().MemoryLimit })
 	srv.jobMemory = spare.New(srv.system.Read)
+	srv.unread = unread.New(srv.system.ReadWith)
 	srv.cfg.Store(o.Config.Clone())
 	srv.warnUnits(o.Config.WithoutUnit)
 
@@ -274,6 +278,8 @@ func (srv *Server) Serve() error {
 			srv.jobs.Go(srv.watchRoutes)
 		}
 		srv.jobs.Go(func() { srv.memory.Run(srv.ctx) })
+		srv.jobs.Go(srv.paceWrites)
+		srv.jobs.Go(func() { srv.unread.Run(srv.ctx) })
 	})
 	err := srv.rs.Serve()
 	if errors.Is(err, resp.ErrServerClosed) {

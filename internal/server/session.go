@@ -17,6 +17,7 @@ import (
 	"github.com/kevydb/kevy/internal/server/pause"
 	"github.com/kevydb/kevy/internal/server/pubsub"
 	"github.com/kevydb/kevy/internal/server/tracking"
+	"github.com/kevydb/kevy/internal/server/unread"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
@@ -109,6 +110,7 @@ type session struct {
 
 	pub      published
 	work     work
+	unread   unread.Client
 	consumer feed.Client
 }
 
@@ -136,6 +138,7 @@ func newSession(srv *Server, c *resp.Conn, l *loop) *session {
 	s.subs = srv.hub.Of(s)
 	s.track = tracking.NewClient(s.id, s)
 	s.inbox.drain = s.drainInbox
+	s.unread.Conn, s.unread.FD = s, c.FD()
 	s.pub.Info = clientinfo.Info{
 		ID: s.id, Addr: c.RemoteAddr(), LocalAddr: c.LocalAddr(), FD: c.FD(), Created: c.Created(),
 		Active: c.Created(), User: defaultUser, Proto: c.W.Proto, Queued: -1,

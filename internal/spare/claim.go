@@ -238,7 +238,7 @@ func (c *Claim) Check() error {
 	}
 	c.account.relieve()
 	c.interruptQueries()
-	if r := c.account.read(); r.Spare < -reserve(r.Limit)/2 {
+	if r := c.account.read(); r.Critical() {
 		return fmt.Errorf("OOM the server has come close to its memory limit of %d MB meanwhile", r.Limit>>20)
 	}
 	return nil

@@ -18,6 +18,9 @@ type Reading struct {
 	Spare int64 // what jobs may still take; negative once the reserve is in use
 }
 
+// Critical reports whether half of the reserve is in use too.
+func (r Reading) Critical() bool { return r.Spare < -reserve(r.Limit)/2 }
+
 // reserve returns the part of a limit that no job gets. The program's own pages and the log's dirty
 // ones need about 35 MB: without them the kernel kills nobody, but the server stands still. The
 // rest is for what writers add between two readings.
@@ -54,7 +57,11 @@ func (s *System) Limit() int64 {
 }
 
 // Read measures. It reads the limits each time, because Kubernetes resizes pods without a restart.
-func (s *System) Read() Reading {
+func (s *System) Read() Reading { return s.ReadWith(0) }
+
+// ReadWith is Read for a caller that knows how many bytes wait in the sockets of this process. Only
+// control groups of version 2 count them by themselves.
+func (s *System) ReadWith(sockets int64) Reading {
 	r := Reading{Spare: math.MaxInt64 / 2}
 	within := func(limit, used int64) {
 		if limit > 0 {
@@ -62,7 +69,7 @@ func (s *System) Read() Reading {
 		}
 	}
 
-	own := s.anonymous()
+	own := s.anonymous() + sockets
 	if machine := s.table("proc", "meminfo"); machine["MemAvailable:"] > 0 {
 		within(machine["MemTotal:"]<<10, (machine["MemTotal:"]-machine["MemAvailable:"])<<10)
 	}

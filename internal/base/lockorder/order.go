@@ -30,7 +30,8 @@ type (
 	Outage        below[Pause]         // the requests that wait for a replica group
 	ScriptGate    below[Outage]        // the requests that wait for a script
 	Disk          below[ScriptGate]    // the requests that wait for disk space
-	Expiry        below[Disk]          // expiry is paused or resumed
+	Memory        below[Disk]          // the requests that wait for memory
+	Expiry        below[Memory]        // expiry is paused or resumed
 	Users         below[Expiry]        // the users
 	Wanted        below[Users]         // which changes the engine reports
 	Format        below[Wanted]        // the data format changes

@@ -2,8 +2,9 @@
 // format. The caller decides when to write a set, and whether recovery starts from it.
 //
 // The views are checked first, so that damaged memory never reaches the disk. The shards are
-// written one after the other on a thread of low priority, which leaves the CPU to clients. The
-// logs are synced up to the set's cursors before the set is published.
+// written one after the other on a thread of low priority, which leaves the CPU to clients. When
+// memory runs short, the rest is written at normal priority. The logs are synced up to the set's
+// cursors before the set is published.
 package snapwriter
 
 import (
@@ -15,6 +16,7 @@ import (
 	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine/keyspaces"
+	"github.com/kevydb/kevy/internal/engine/pace"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
@@ -24,6 +26,13 @@ import (
 
 // ErrClosed ends work on snapshots when the store closes.
 var ErrClosed = errors.New("engine: closed")
+
+// ErrGivenUp ends a set whose views take more memory than is spare.
+var ErrGivenUp = errors.New("memory is short, and this node can't make the writes of its primary wait for long: " +
+	"it takes the snapshot later")
+
+// errHurried ends a shard's file, which is then written again at normal priority.
+var errHurried = errors.New("snapwriter: the set is in a hurry")
 
 // Image is the state of all shards at a consistent point.
 type Image struct {
@@ -35,6 +44,8 @@ type Image struct {
 	// Done, if set, is called when a shard's views are no longer needed. Closing them early saves
 	// memory, because writes copy what an open view still sees.
 	Done func(shard int)
+	// Pace, if set, hears of the progress, and says when memory is short.
+	Pace *pace.Reader
 }
 
 // Keys returns the number of keys in the image.
@@ -137,17 +148,10 @@ func (w *Writer) nextID(data string, timeMS int64) (uint64, error) {
 
 // writeShards writes a file for each shard into tmp. h has what their headers share.
 func (w *Writer) writeShards(tmp string, h snapshot.Header, img *Image) (shards []snapshot.ShardSet, err error) {
-	run := background.Run
-	if w.InMemory {
-		run = func(write func(giveWay func())) { write(func() {}) }
-	}
-
 	for i, v := range img.Views {
 		h.Shard, h.Cursor = i, img.Cursors[i]
-		var info snapshot.Info
-		run(func(giveWay func()) {
-			info, err = snapshot.WriteShard(w.FS, snapshot.ShardPath(tmp, i), h, w.source(v, giveWay))
-		})
+		info, err := w.writeShard(snapshot.ShardPath(tmp, i), h, v, img.Pace)
+		img.Pace.Release(i)
 		if img.Done != nil {
 			img.Done(i)
 		}
@@ -160,6 +164,32 @@ func (w *Writer) writeShards(tmp string, h snapshot.Header, img *Image) (shards 
 		})
 	}
 	return shards, nil
+}
+
+// writeShard writes the file of one shard, at low priority unless the set is in a hurry.
+func (w *Writer) writeShard(name string, h snapshot.Header, v keyspaces.Views, r *pace.Reader) (
+	info snapshot.Info, err error,
+) {
+	if !w.InMemory && !r.Hurried() {
+		// Only a privileged thread can get its priority back. So the file begins again on another
+		// thread, unless most of it is written.
+		before := w.keys.Load()
+		background.Run(func(giveWay func()) {
+			info, err = snapshot.WriteShard(w.FS, name, h, w.source(v, r, func() error {
+				if !r.Hurried() {
+					giveWay()
+				} else if w.keys.Load()-before < int64(v.Keys()/2) {
+					return errHurried
+				}
+				return nil
+			}))
+		})
+		if !errors.Is(err, errHurried) {
+			return info, err
+		}
+		r.Repeat(int(w.keys.Swap(before) - before))
+	}
+	return snapshot.WriteShard(w.FS, name, h, w.source(v, r, func() error { return nil }))
 }
 
 // anchor ties a set to its log. The cursors must not name frames that a power loss could remove.
@@ -179,8 +209,8 @@ func (w *Writer) anchor(tmp string, set *snapshot.Set, dir *log.Dir) error {
 const giveWayEvery = 16
 
 // source emits the effects that rebuild the marker and the keys of a view. It stops with an error
-// after Close.
-func (w *Writer) source(v keyspaces.Views, giveWay func()) snapshot.Source {
+// after Close, or with that of giveWay.
+func (w *Writer) source(v keyspaces.Views, r *pace.Reader, giveWay func() error) snapshot.Source {
 	return func(emit func(*effect.Effect) error, done func() error) (err error) {
 		if m := v[0].Marker(); m != nil {
 			ef := effect.OfMarker(m)
@@ -192,14 +222,20 @@ func (w *Writer) source(v keyspaces.Views, giveWay func()) snapshot.Source {
 		n := 0
 		v.Rebuild(command.InPieces(func(ef *effect.Effect, last bool) bool {
 			if n++; n%giveWayEvery == 0 {
-				giveWay()
+				if err = giveWay(); err != nil {
+					return false
+				}
 			}
 			if err = emit(ef); err == nil && last {
 				w.keys.Add(1)
+				r.Advance()
 				err = done()
 			}
 			if err == nil && w.Closed() {
 				err = ErrClosed
+			}
+			if err == nil && r.GivenUp() {
+				err = ErrGivenUp
 			}
 			return err == nil
 		}))

@@ -2,7 +2,11 @@ package snapwriter_test
 
 import (
 	"errors"
+	"log/slog"
+	"path"
 	"slices"
+	"strconv"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -10,9 +14,12 @@ import (
 	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine/keyspaces"
+	"github.com/kevydb/kevy/internal/engine/pace"
 	"github.com/kevydb/kevy/internal/engine/snapwriter"
 	"github.com/kevydb/kevy/internal/engine/storetest"
+	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
 )
@@ -74,5 +81,64 @@ func TestFailureLeavesNoFiles(t *testing.T) {
 		if !errors.Is(got, want) || len(left)+len(s.Sets()) > 0 {
 			t.Errorf("got %v, want %v; unfinished sets %v, published ones %v", got, want, left, s.Sets())
 		}
+	}
+}
+
+// shortOfMemory returns a store with 100 keys, and a pacer that finds no memory spare. take makes
+// the keyspace seem to grow.
+func shortOfMemory(t *testing.T) (s *storetest.Store, p *pace.Pacer, take func()) {
+	s = storetest.New(t).Open(log.Open)
+	for i := range 100 {
+		s.Set(strconv.Itoa(i), "v")
+	}
+	var allocated atomic.Int64
+	p = pace.New(func() []pace.Shard {
+		return []pace.Shard{{Keys: 1 << 30, Allocated: allocated.Load()}}
+	}, slog.New(slog.DiscardHandler))
+	go p.Run(t.Context(), pace.Host{
+		Read: func() spare.Reading { return spare.Reading{Limit: 1 << 30, Spare: -1} }, HoldWrites: func(bool) {},
+	})
+	return s, p, func() { allocated.Add(1 << 30) }
+}
+
+func TestHurryBeginsTheFileAgain(t *testing.T) {
+	s, p, take := shortOfMemory(t)
+	w, img := s.Writer(), s.Image()
+	files := 0
+	img.Pace = p.Begin(pace.Job{Keys: 100})
+	defer img.Pace.End()
+	name := path.Base(snapshot.ShardPath("", 0))
+	s.FS.Inject(func(op faultfs.Op) error {
+		if op.Kind == faultfs.OpCreate && path.Base(op.Path) == name {
+			files++
+			take()
+			wait.Within(wait.Limit, img.Pace.Hurried)
+		}
+		return nil
+	})
+	set, err := w.Write(s.Log, img)
+	s.Must(err)
+
+	loaded := keyspaces.New(s.Log.HashSeed())
+	defer loaded.Release()
+	_, _, err = snapshot.Load(s.FS, snapshot.ShardPath(snapshot.Dir(storetest.Path, set.ID), 0), loaded.Fold)
+	s.Must(err)
+	if files != 2 || loaded.Len() != 100 || w.KeysWritten() != 100 {
+		t.Errorf("%d files, %d keys written, %d loaded", files, w.KeysWritten(), loaded.Len())
+	}
+}
+
+func TestGivenUpSetLeavesNoFiles(t *testing.T) {
+	s, p, take := shortOfMemory(t)
+	img := s.Image()
+	img.Pace = p.Begin(pace.Job{Keys: 100, Optional: true})
+	defer img.Pace.End()
+	take()
+	wait.For(t, "the pacer", img.Pace.GivenUp)
+	_, got := s.Writer().Write(s.Log, img)
+	left, err := snapshot.Left(s.FS, storetest.Path)
+	s.Must(err)
+	if !errors.Is(got, snapwriter.ErrGivenUp) || len(left)+len(s.Sets()) > 0 {
+		t.Errorf("got %v; unfinished sets %v, published ones %v", got, left, s.Sets())
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/engine/diskbudget"
+	"github.com/kevydb/kevy/internal/engine/pace"
 	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/internal/engine/snapwriter"
 	"github.com/kevydb/kevy/internal/vfs"
@@ -20,6 +21,7 @@ type Options struct {
 	Gate   *removal.Gate      // every removal passes it
 	Disk   *diskbudget.Budget // the Keeper is its poller
 	Writer *snapwriter.Writer // the Keeper closes it
+	Pacer  *pace.Pacer        // hears of the progress of snapshots
 
 	InMemory bool // the store has no disk
 	ReadOnly bool // another process may own the directory

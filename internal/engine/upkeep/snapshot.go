@@ -9,6 +9,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/engine/catalog"
 	"github.com/kevydb/kevy/internal/engine/keyspaces"
+	"github.com/kevydb/kevy/internal/engine/pace"
 	"github.com/kevydb/kevy/internal/engine/snapwriter"
 	"github.com/kevydb/kevy/snapshot"
 )
@@ -182,6 +183,8 @@ func (sn *Snapshotter) writeSet(committed bool) (set snapshot.Set, err error) {
 	if f.Copying {
 		return set, keyspaces.ErrCopying
 	}
+	f.Pace = sn.opt.Pacer.Begin(pace.Job{What: "snapshot", Keys: f.Keys(), Optional: sn.mayGiveUp()})
+	defer f.Pace.End()
 	if committed {
 		if err := sn.store.AwaitCommit(); err != nil {
 			return set, err
@@ -201,6 +204,17 @@ func (sn *Snapshotter) writeSet(committed bool) (set snapshot.Set, err error) {
 	// The set is in use. If something old can't be removed, the snapshot has not failed.
 	sn.pruner.pruneNow()
 	return set, nil
+}
+
+// mostGivenUp is how many snapshots in a row a node gives up for lack of memory. The next one must
+// finish, or the log would grow for ever.
+const mostGivenUp = 3
+
+// mayGiveUp reports whether the next snapshot may end early to save memory. Only a replica in a
+// group needs that, because it can't make its writer wait for long.
+func (sn *Snapshotter) mayGiveUp() bool {
+	s := sn.status.get()
+	return sn.opt.InGroup && sn.store.State().Replica && s.Failures < mostGivenUp && !s.Space.Tight
 }
 
 // end records the result of the running snapshot, and releases the maintenance lock.
@@ -225,8 +239,9 @@ func (sn *Snapshotter) record(s *Status, set *snapshot.Set, err error) {
 	if err != nil {
 		s.Failures++
 		s.RetryMS = now + backoff(s.Failures).Milliseconds()
-		// A missing commit and a full copy are no reason for stop-writes-on-bgsave-error.
-		if !sn.store.IsUncommitted(err) && !errors.Is(err, keyspaces.ErrCopying) {
+		// A missing commit, a full copy and short memory are no reason for stop-writes-on-bgsave-error.
+		passing := errors.Is(err, keyspaces.ErrCopying) || errors.Is(err, snapwriter.ErrGivenUp)
+		if !passing && !sn.store.IsUncommitted(err) {
 			k.Failures++
 		}
 		return

@@ -16,6 +16,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/engine/pace"
 	"github.com/kevydb/kevy/internal/engine/upkeep"
 	"github.com/kevydb/kevy/internal/vfs"
 )
@@ -219,7 +220,9 @@ func (d *DumpFile) write(ctx context.Context, name string, form rdb.Form) error 
 		return errors.Join(err, f.Close())
 	}
 	o := Options{Form: form, TimeMS: d.eng.Now(), Aux: []string{WriterField, "kevy"}}
+	o.Pace = d.eng.Pacer().Begin(pace.Job{What: "RDB file", Keys: views.Keys()})
 	err = WriteRDB(&appender{ctx: ctx, f: f, total: &d.bytes}, views, o)
+	o.Pace.End()
 
 	// Close fails if the log has lost a write that the views show.
 	if err = errors.Join(err, views.Close()); err == nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/engine/pace"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
@@ -21,6 +22,8 @@ type Options struct {
 	NoKeys, NoFunctions bool     // leave these out
 	TimeMS              int64    // time of creation, in unix ms
 	Aux                 []string // further header fields: names and values in turn
+
+	Pace *pace.Reader // hears of each key; may be nil
 }
 
 // WriteRDB writes all databases of the views as an RDB file. The same views and options give the
@@ -65,6 +68,7 @@ func writeView(f *rdb.FileWriter, v *state.View, o *Options) (err error) {
 	v.Ascend(func(e state.Entry) bool {
 		deadline, _ := e.Deadline()
 		err = f.Key(e.Key(), deadline, func(w *rdb.Writer) { command.WriteFrozen(w, e) })
+		o.Pace.Advance()
 		return err == nil
 	})
 	return err

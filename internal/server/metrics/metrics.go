@@ -20,6 +20,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/cluster/overview"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/engine/pace"
 	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/history/incident"
 	"github.com/kevydb/kevy/internal/history/selfaudit"
@@ -43,6 +44,7 @@ type Sample struct {
 
 	Certificate   *listen.Expiry // nil without a TLS port
 	Syncs         diskwatch.Status
+	MemoryWaits   pace.Status
 	Incidents     map[incident.Kind]uint64
 	ForgetPending int // places that may still have erased values
 

@@ -98,6 +98,10 @@ var keysGroup = group{title: "Keys and memory", metrics: []metric{
 		func(x *Sample) bool { return x.EvictsAnyKey }),
 	gauge("memory_resident_bytes", "Resident memory (RSS) of the process.",
 		func(x *Sample) int64 { return x.MemoryResident }),
+	counter("memory_wait_seconds_total", "Time in which writes have waited for a snapshot, because memory was short.",
+		func(x *Sample) float64 { return x.MemoryWaits.Waited.Seconds() }),
+	gauge("memory_needed_bytes", "The limit of the container that would have avoided those waits, or 0 without any.",
+		func(x *Sample) int64 { return x.MemoryWaits.Needed }),
 }}
 
 var logGroup = group{title: "Change log", metrics: []metric{

@@ -1,4 +1,4 @@
-// Package pause makes requests wait without blocking their event loop. There are five reasons
+// Package pause makes requests wait without blocking their event loop. There are six reasons
 // to wait:
 //
 //   - Clients is CLIENT PAUSE, and the pause of writes during a failover or a stop.
@@ -6,6 +6,7 @@
 //   - Outage is the time in which a replica group can't serve commands.
 //   - Slots is the time in which a node of a cluster can neither serve a slot nor name its owner.
 //   - Disk is the time in which a slow disk reserves space for writes.
+//   - Memory is the time in which writes wait for a snapshot, because memory is short.
 //
 // The first three report through a callback when a pause begins or ends. The server keeps that in
 // one atomic word, so requests cost nothing here while there is no pause. During a pause the server

@@ -1,0 +1,20 @@
+package replica
+
+import "time"
+
+// The longest pauses between two batches, while a snapshot has taken the spare memory. The commits
+// of a replica group wait for its members, so a node's pause is far below what would get it
+// removed.
+const (
+	replicaMemoryPause = time.Second
+	nodeMemoryPause    = 50 * time.Millisecond
+)
+
+// awaitMemory is the replica's form of a write that waits for memory. See package pace.
+func (r *Replica) awaitMemory() {
+	longest := replicaMemoryPause
+	if r.o.Node != nil {
+		longest = nodeMemoryPause
+	}
+	r.o.Engine.Pacer().Pause(longest)
+}
