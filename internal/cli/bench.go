@@ -90,7 +90,7 @@ var benchmarks = []benchmark{
 		viewFlags, onTarget(bench.View), serverAtAddr,
 	},
 	{
-		"past", "questions about a long log: one key beside writers, or an accident",
+		"past", "queries on a long log: one key beside writers, or an accident",
 		pastFlags, runPast, serverAtAddr,
 	},
 	{

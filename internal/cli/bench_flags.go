@@ -140,8 +140,8 @@ func runPast(ctx context.Context, o *benchOptions, args []string) (any, error) {
 
 func pastFlags(fs *pflag.FlagSet, o *benchOptions) {
 	fs.StringVar(&o.accident.Scenario, "accident", "",
-		"measure the questions after an accident: "+strings.Join(bench.AccidentScenarios, ", "))
-	fs.StringVar(&o.accident.Against, "against", "", "with --accident: another kevy binary that gets the same questions")
+		"measure the queries after an accident: "+strings.Join(bench.AccidentScenarios, ", "))
+	fs.StringVar(&o.accident.Against, "against", "", "with --accident: another kevy binary that gets the same queries")
 	fs.Uint64Var(&o.feed.Frames, "frames", 10_000_000, "frames to write first; there are a tenth as many keys")
 	fs.IntVar(&o.feed.Rounds, "rounds", 15, "rounds of writes without and with PAST commands")
 	fs.Float64Var(&o.feed.Rate, "rate", 100_000, "writes a second; 0: as fast as possible")
