@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,7 +10,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/log/effect"
 )
 
 var diffHelp = `Usage: kevy diff DIR@POINT [DIR@]POINT [flags]
@@ -38,7 +36,8 @@ Points:
   empty                       no keys
 
 ` + timeUsage + `
-It prints to the standard error how it has understood the points.
+It prints to the standard error how it has understood the points. If both states don't fit the spare memory,
+it compares them in several passes, and sorts a long result in TMPDIR.
 
 With --from-log the second point is the first one again, replayed from the oldest snapshot. Keys that later
 snapshots have lost are then "added".
@@ -172,59 +171,6 @@ func defineDiff(t *tool) (check func() error, run func() int) {
 	return check, func() int { return t.diff(o) }
 }
 
-// diff runs kevy diff.
-func (t *tool) diff(o *diffOptions) int {
-	var built [2]*history.Built
-	stop := t.watch()
-	for i, p := range o.places {
-		// A server may write meanwhile, so "latest" twice would be two states.
-		if i == 1 && o.fromLog {
-			p = place{o.places[0].dir, history.At(built[0].Plan.Cursors()...).FromLog()}
-		}
-		b, err := t.buildPlace(p, []byte(o.prefix))
-		if err != nil {
-			stop()
-			return t.fail(err)
-		}
-		defer b.Release()
-		built[i] = b
-	}
-
-	hasKeys := func(b *history.Built) bool { return b.HasKeys(o.db, []byte(o.prefix)) }
-	if err := history.MeantAsPattern([]byte(o.prefix)); err != nil && !slices.ContainsFunc(built[:], hasKeys) {
-		stop()
-		return t.fail(err)
-	}
-
-	t.describePoints(built)
-	changes := slices.DeleteFunc(history.Diff(built[0], built[1], []byte(o.prefix)), func(c history.Change) bool {
-		otherKind := len(o.only) > 0 && !slices.Contains(o.only, c.Kind())
-		return otherKind || o.db != history.AllDatabases && (c.DB != o.db || c.Library())
-	})
-	if o.parts > 0 && o.format != "resp" {
-		history.AddParts(built[0], built[1], changes, o.parts)
-	}
-	stop()
-
-	t.json = t.json || o.format == "json"
-	if code := t.printChanges(built[1], changes, o.format == "resp"); code != exitOK {
-		return code
-	}
-	if len(changes) > 0 && o.format != "resp" {
-		return exitFound
-	}
-	return exitOK
-}
-
-// describePoints says how the points were understood. It writes to the standard error, because what
-// is printed may go to another program.
-func (t *tool) describePoints(built [2]*history.Built) {
-	fmt.Fprintf(t.stderr, "from %s to %s\n", built[0].Plan.Point, built[1].Plan.Point)
-	for _, b := range built {
-		_, _ = t.stderr.Write(notes(slices.Concat(b.Plan.Notes, b.Found)))
-	}
-}
-
 // checkDiffFlags checks --format, --only, --parts and --db.
 func checkDiffFlags(format string, only []string, parts, db int) error {
 	if parts < 0 || parts > history.MaxParts {
@@ -242,35 +188,6 @@ func checkDiffFlags(format string, only []string, parts, db int) error {
 		}
 	}
 	return nil
-}
-
-// printChanges prints the changes. b is the second point. With asCommands it prints the commands
-// that lead there.
-func (t *tool) printChanges(b *history.Built, changes []history.Change, asCommands bool) int {
-	if !asCommands {
-		list := make([]changeJSON, 0, len(changes))
-		for i := range changes {
-			list = append(list, jsonChange(&changes[i]))
-		}
-		return t.print(list, func() []byte { return describeChanges(changes) })
-	}
-
-	out := bufio.NewWriterSize(t.stdout, 64<<10)
-	var buf []byte
-	selected := noDatabase
-	err := history.Patch(b, changes, func(e *effect.Effect) error {
-		buf = appendSelect(buf[:0], &selected, int(e.DB))
-		buf, _ = effect.AppendPayload(buf, e)
-		_, err := out.Write(buf)
-		return err
-	})
-	if ferr := out.Flush(); err == nil { // a failed writer returns its first error again
-		err = ferr
-	}
-	if err != nil {
-		return t.fail(err)
-	}
-	return exitOK
 }
 
 func jsonChange(c *history.Change) changeJSON {
@@ -308,32 +225,4 @@ func jsonValue(v *history.Value) *valueJSON {
 	j := &valueJSON{Type: v.Type, DeadlineMS: v.DeadlineMS, Len: v.Len}
 	j.Value, j.Raw = jsonText(v.Text)
 	return j
-}
-
-func describeChanges(changes []history.Change) []byte {
-	var out []byte
-	counts := map[string]int{}
-	for i := range changes {
-		c := &changes[i]
-		counts[c.Kind()]++
-		out = fmt.Appendf(out, "%-8s %s", c.Kind(), strconv.Quote(string(c.Key)))
-		if c.DB != 0 {
-			out = fmt.Appendf(out, " in database %d", c.DB)
-		}
-		if c.Old != nil {
-			out = fmt.Appendf(out, "  %s", c.Old)
-		}
-		if c.Old != nil && c.New != nil {
-			out = append(out, "  ->"...)
-		}
-		if c.New != nil {
-			out = fmt.Appendf(out, "  %s", c.New)
-		}
-		if c.Parts.Total > 0 {
-			out = fmt.Appendf(out, "  (%s)", c.Parts)
-		}
-		out = append(out, '\n')
-	}
-	return fmt.Appendf(out, "%d added, %d removed, %d changed, %d with another deadline\n",
-		counts["added"], counts["removed"], counts["changed"], counts["deadline"])
 }

@@ -16,19 +16,6 @@ func (t *tool) openPlace(place string) (src history.Source, done func(), err err
 // isArchive reports whether a place is opened as an archive.
 func isArchive(place string) bool { return source.IsURL(source.Resolve(place)) }
 
-// buildPlace builds the state at a point.
-func (t *tool) buildPlace(p place, prefix []byte) (*history.Built, error) {
-	ctx := t.archiveContext()
-	from, err := source.OpenAt(ctx, p.dir, p.point, t.sayWaiting)
-	if err != nil {
-		return nil, err
-	}
-	defer from.Close()
-	t.warnIfNotRecorded(from, p.point)
-	b, err := history.BuildFrom(from.Source, p.point, prefix, &t.meter)
-	return b, from.Explain(ctx, p.point, err)
-}
-
 // sayWaiting prints why the tool waits for an archive.
 func (t *tool) sayWaiting(why string) { fmt.Fprintf(t.stderr, "%s: %s\n", t.name, why) }
 

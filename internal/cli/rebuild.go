@@ -31,7 +31,7 @@ func (t *tool) rebuildArchive(o *restoreOptions) int {
 	r, err := t.rebuiltArchive(o)
 	stop()
 	if err != nil {
-		return t.fail(err)
+		return t.fail(adviseOnMemory(err))
 	}
 	return t.print(r, func() []byte { return describeRebuilt(r) })
 }
@@ -49,7 +49,8 @@ func (t *tool) rebuiltArchive(o *restoreOptions) (*archive.Rebuilt, error) {
 		return nil, err
 	}
 	defer lost.Close()
-	src, ends, err := history.Proven(history.Source{FS: lost, Dir: dir, Outage: lost.Outage}, &t.meter)
+	src := history.Source{FS: lost, Dir: dir, Outage: lost.Outage, Memory: t.accountForPasses()}
+	src, ends, err := history.Proven(src, &t.meter)
 	if err != nil {
 		return nil, fmt.Errorf("the objects of %s: %w", store, err)
 	}

@@ -43,6 +43,7 @@ Points:
 A transaction is in the state completely or not at all. If an archive does not reach the time yet, the
 restore waits for up to two archive intervals. With --before it waits as long for the server's next
 upload, which may have the command. It refuses an ambiguous archive: see kevy archive list.
+The state must fit the spare memory. Otherwise the restore stops in time, and leaves nothing behind.
 
 With --cluster it makes NEWDIR/GROUP for each replica group of a cluster, all at one time. URL is the
 archive-url of the nodes. Or repeat --from, with the archive or a data directory of each group. Without
@@ -301,9 +302,10 @@ func (t *tool) restoreDirectory(o *restoreOptions, point history.Point) int {
 
 	stop := t.watch()
 	if o.rebuild {
+		src.Memory = t.accountForPasses()
 		if src, err = history.Rebuilt(src, &t.meter); err != nil {
 			stop()
-			return t.fail(err)
+			return t.fail(adviseOnMemory(err))
 		}
 	}
 
@@ -314,6 +316,7 @@ func (t *tool) restoreDirectory(o *restoreOptions, point history.Point) int {
 	res, err := history.Restore(history.RestoreOptions{
 		From: src, Point: point, To: vfs.AbsPath(o.to), Prefix: []byte(o.prefix), DB: o.db.n,
 		KeepExpired: o.keepExpired, SameCluster: o.sameCluster, DryRun: o.dryRun, Meter: &t.meter, Interrupt: interrupt,
+		Memory: t.accountForRestore(),
 		Planned: func(p *history.Plan) {
 			plan = describePlan(o, p)
 			if f, ok := terminal(t.stderr); ok {
@@ -332,7 +335,7 @@ func (t *tool) restoreDirectory(o *restoreOptions, point history.Point) int {
 		if !t.json {
 			_, _ = t.stdout.Write(plan) // the error of the restore matters more than one of this write
 		}
-		return t.fail(err)
+		return t.fail(adviseOnMemory(err))
 	}
 	res.ArchiveEndMS, o.archiveGrows = from.End()
 	return t.print(res, func() []byte { return describeRestored(o, point, res) })

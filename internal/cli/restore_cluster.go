@@ -32,7 +32,7 @@ func (o *restoreOptions) checkCluster(point history.Point) error {
 func (t *tool) restoreCluster(o *restoreOptions, point history.Point) int {
 	options := history.ClusterOptions{
 		To: vfs.AbsPath(o.to), Prefix: []byte(o.prefix), DB: o.db.n, KeepExpired: o.keepExpired, DryRun: o.dryRun,
-		Meter: &t.meter,
+		Meter: &t.meter, Memory: t.accountForRestore(),
 	}
 	options.TimeMS, _ = point.Time()
 	for _, place := range o.places {
@@ -52,7 +52,7 @@ func (t *tool) restoreCluster(o *restoreOptions, point history.Point) int {
 	restored()
 	stop()
 	if err != nil {
-		return t.fail(err)
+		return t.fail(adviseOnMemory(err))
 	}
 	return t.print(res, func() []byte { return describeCluster(o, res) })
 }

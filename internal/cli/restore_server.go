@@ -19,6 +19,7 @@ import (
 	"github.com/kevydb/kevy/internal/client/login"
 	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/internal/migrate/livecopy"
+	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/mirror"
 )
@@ -100,7 +101,7 @@ func (t *tool) restoreServer(o *restoreOptions) int {
 	}()
 
 	res, err := livecopy.Run(ctx, livecopy.Options{
-		From: m, To: vfs.AbsPath(o.to), Follow: o.follow,
+		From: m, To: vfs.AbsPath(o.to), Follow: o.follow, Memory: spare.NewGauge(t.system().Shared),
 		Resumed: func(keys int, digest string) {
 			fmt.Fprintf(t.stderr, "continuing a copy of %d keys, digest %s\n", keys, digest)
 		},
@@ -115,7 +116,7 @@ func (t *tool) restoreServer(o *restoreOptions) int {
 	stop()
 	<-said
 	if err != nil {
-		return t.fail(err)
+		return t.fail(adviseOnMemory(err))
 	}
 	return t.print(res, func() []byte { return describeCopied(o, res) })
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/kevydb/kevy/internal/client/login"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/archive/vault"
+	"github.com/kevydb/kevy/internal/spare"
 )
 
 // tool is one run of a command that has no parser of its own.
@@ -26,6 +27,8 @@ type tool struct {
 	name  string // shown in messages
 	json  bool
 	meter history.Meter
+
+	memory *spare.Account // tests put it in the place of the system's memory
 
 	flags          *pflag.FlagSet
 	aliases        map[string]string // other names of flags

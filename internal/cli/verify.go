@@ -14,6 +14,7 @@ const verifyHelp = `Usage: kevy verify DIR [flags]
 Reads all files of a data directory and checks their checksums. It names each damaged place. Only with
 --deep does it compare the snapshots with the log, and find keys that a snapshot has lost. DIR is only
 read, so a server may be using it. It can also be an archive: its folder, file:///dir or s3://bucket/prefix.
+If the keys don't fit the spare memory, it checks them in several passes.
 
 With --replica it compares all keys of a replica with those of its primary, at the same point of their
 logs. Clients can write meanwhile. With --of, the flags for login and TLS apply to both servers, except
@@ -64,7 +65,7 @@ func defineVerify(t *tool) (check func() error, run func() int) {
 func (t *tool) verifyDir(dir string, o history.VerifyOptions) int {
 	v, err := t.verifyPlace(dir, o)
 	if err != nil {
-		return t.fail(err)
+		return t.fail(adviseOnMemory(err))
 	}
 	if code := t.print(v, func() []byte { return describeVerified(dir, v) }); code != exitOK {
 		return code
@@ -86,6 +87,7 @@ func (t *tool) verifyPlace(place string, o history.VerifyOptions) (*history.Veri
 	}
 	defer gone()
 	defer t.watch()()
+	src.Memory = t.accountForPasses()
 	v, err := history.Verify(src, o)
 	if v != nil && isArchive(place) {
 		v.Dir = place

@@ -123,21 +123,31 @@ type Compared struct {
 // Differs reports whether the set and the log disagree.
 func (r *Compared) Differs() bool { return len(r.Changes) > 0 || r.Misfits > 0 }
 
-// all compares all keys, in all shards at once.
-func (c *Comparison) all(m *Meter) (all Compared, err error) {
+// in returns the comparison within another context or range of its history.
+func (c *Comparison) in(h *History) *Comparison { return &Comparison{Set: c.Set, Plan: c.Plan, h: h} }
+
+// all compares all keys of the history, in all shards at once.
+func (c *Comparison) all(m *Meter) (*tally, error) {
+	sum := new(tally)
+	return sum, c.addAll(sum, m)
+}
+
+// addAll is all, and adds the result to sum. After an error sum is unchanged.
+func (c *Comparison) addAll(sum *tally, m *Meter) error {
 	c.meter = m
 	c.meter.Begin("comparing snapshot set "+c.Set.ID, c.Plan.SetKeys+c.Plan.Frames+c.Set.Keys())
 	shards := make([]Compared, c.h.Shards())
-	err = c.h.parallel(func(i int) (err error) {
+	err := c.h.parallel(func(i int) (err error) {
 		shards[i], err = c.Range(i, nil, Room{})
 		return err
 	})
-	for _, r := range shards {
-		all.Keys += r.Keys
-		all.Misfits += r.Misfits
-		all.Changes = append(all.Changes, r.Changes...)
+	if err := c.h.failures.explain(err); err != nil {
+		return err
 	}
-	return all, c.h.failures.explain(err)
+	for i := range shards {
+		sum.add(i, &shards[i])
+	}
+	return nil
 }
 
 // Range compares the keys of a shard from a key on, in all databases. The first range also has the
@@ -171,25 +181,29 @@ func (c *Comparison) Range(shard int, from []byte, room Room) (r Compared, err e
 	a := &Built{Shards: []*keyspaces.Shard{stored}, seed: c.h.Seed()}
 	b := &Built{Shards: []*keyspaces.Shard{folded}, seed: c.h.Seed()}
 	if n != r.Keys || sum != storedSum || !slices.Equal(a.Libraries(), b.Libraries()) {
-		r.Changes = Diff(a, b, nil)
+		r.Changes, err = DiffWithin(c.h.ctx, a, b, nil, c.h.keys)
 	}
-	return r, nil
+	return r, err
 }
 
 // build folds one side: the range's keys of a set, which may be nil, and then some frames.
 func (c *Comparison) build(
 	ks *keyspaces.Shard, keys *keyRange, room Room, set *snapshot.Set, shard int, frames *ShardPlan,
 ) (misfits int, err error) {
-	f := folder{h: c.h, ks: ks, only: keys.restrict, t: tick{m: c.meter}}
+	f := folder{h: c.h, ks: ks, t: tick{m: c.meter}}
 	defer f.t.end()
+	f.only = func(e *effect.Effect) bool { return keys.restrict(e) && (c.h.keys == nil || e.Restrict(c.h.keys.Has)) }
 	f.apply = func(e *effect.Effect) error {
 		if fits, err := keys.admit(ks, e, room); !fits {
 			return err
 		}
-		restarted, err := foldOrRestart(ks, e)
-		if restarted {
-			misfits++
-		}
+		err := c.h.foldCounted(ks, e, func() error {
+			restarted, err := foldOrRestart(ks, e)
+			if restarted {
+				misfits++
+			}
+			return err
+		})
 		if err != nil || room.Range == 0 {
 			return err
 		}
@@ -199,14 +213,15 @@ func (c *Comparison) build(
 	// A bulk load is quicker, but has no order by which the range could shrink.
 	if room.Range == 0 {
 		ks.BeginBulk()
-		defer ks.EndBulk()
 	}
 	if set != nil {
 		if err := c.foldSet(set, shard, keys, &f); err != nil {
 			return 0, err
 		}
 	}
-	_, err = c.h.foldFrames(shard, frames, &f)
+	if _, err = c.h.foldFrames(shard, frames, &f); err == nil && room.Range == 0 {
+		err = c.h.endBulk(ks)
+	}
 	return misfits, err
 }
 

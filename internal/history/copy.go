@@ -9,7 +9,12 @@ import (
 // CheckCopy reads a new directory again and compares its newest snapshot set with the number of
 // keys and the digest that the set was made with. m may be nil.
 func CheckCopy(fsys vfs.FS, dir string, keys int, digest string, m *Meter) error {
-	v, err := Verify(Source{FS: fsys, Dir: dir}, VerifyOptions{Meter: m})
+	return checkCopy(Source{FS: fsys, Dir: dir}, keys, digest, m)
+}
+
+func checkCopy(src Source, keys int, digest string, m *Meter) error {
+	dir := src.Dir
+	v, err := Verify(src, VerifyOptions{Meter: m})
 	if err != nil {
 		return fmt.Errorf("verifying %s: %w", dir, err)
 	}

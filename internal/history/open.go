@@ -9,6 +9,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/history/pass"
+	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
@@ -68,6 +69,8 @@ type Source struct {
 	Closed func() error
 	// Damage returns the damage that has taken files out of the directory. Damage may be nil.
 	Damage func() []error
+	// Memory has the memory for Verify, which takes passes if that is short. nil means no limit.
+	Memory *spare.Account
 	// Excerpt returns what to read in place of FS: see Read. It is nil for a data directory.
 	Excerpt func(Need) (fsys vfs.FS, partial bool, err error)
 }

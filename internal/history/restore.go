@@ -1,6 +1,7 @@
 package history
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/internal/vfs/sidefile"
 	"github.com/kevydb/kevy/log"
@@ -44,6 +46,9 @@ type RestoreOptions struct {
 	// Now is the clock in unix ms; nil means the system's.
 	Now   func() int64
 	Meter *Meter // may be nil
+	// Memory has the memory for the state; nil means no limit. If the state does not fit, the error is
+	// a *spare.ShortError.
+	Memory *spare.Account
 	// Planned is called with the plan before it is carried out; may be nil.
 	Planned func(*Plan)
 }
@@ -163,7 +168,11 @@ func (o *RestoreOptions) readFrom(h *History) (r *Restored, b *Built, err error)
 	if o.Continues {
 		r.links = h.dir.Predecessors()
 	}
-	if b, err = h.build(o.Point, o.Prefix, o.Meter, o.Planned); err != nil {
+	err = o.Memory.Run(context.Background(), spare.Restore, func(ctx context.Context) error {
+		b, err = h.Within(ctx).build(o.Point, o.Prefix, o.Meter, o.Planned)
+		return err
+	})
+	if err != nil {
 		return nil, nil, err
 	}
 	r.Plan, r.Found, r.Kept = b.Plan, slices.Concat(b.Found, b.Plan.leftOut), o.KeepExpired
@@ -249,7 +258,7 @@ func (o *RestoreOptions) write(dir string, r *Restored, b *Built) (err error) {
 			return err
 		}
 	}
-	return CheckCopy(o.FS, dir, r.Keys, r.Digest, o.Meter)
+	return checkCopy(Source{FS: o.FS, Dir: dir, Memory: o.Memory}, r.Keys, r.Digest, o.Meter)
 }
 
 // known returns the number of keys and the digest that a plan leads to, if they are known without

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/slot"
+	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -38,6 +39,7 @@ type ClusterOptions struct {
 	Now         func() int64
 	Meter       *Meter
 	Interrupt   *Interrupt
+	Memory      *spare.Account
 }
 
 // RestoredCluster describes what RestoreCluster did, or would do.
@@ -153,7 +155,7 @@ func (o *ClusterOptions) restore(dir string) (*RestoredCluster, error) {
 func (o *ClusterOptions) restoreGroup(dir string, h *History, joined *slot.Marker) (*Restored, error) {
 	one := RestoreOptions{
 		Point: AtTime(joined.TimeMS), FS: o.FS, To: path.Join(o.To, joined.Group), Prefix: o.Prefix, DB: o.DB,
-		KeepExpired: o.KeepExpired, DryRun: o.DryRun, Now: o.Now, Meter: o.Meter,
+		KeepExpired: o.KeepExpired, DryRun: o.DryRun, Now: o.Now, Meter: o.Meter, Memory: o.Memory,
 	}
 	r, b, err := one.readFrom(h.OnlySlots(joined.Owned))
 	if b == nil || err != nil {

@@ -1,15 +1,17 @@
 package history
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"maps"
 	"slices"
-	"strings"
 
+	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine/keyspaces"
+	"github.com/kevydb/kevy/internal/history/pass"
+	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
 )
@@ -90,11 +92,13 @@ func verify(src Source, o VerifyOptions) (*Verified, error) {
 		}
 	}
 	h.verifyLogs(v, o.Meter)
-	h.verifySets(v, o.Meter)
-	if o.Deep {
-		h.verifyDeep(v, o.Meter)
-	}
-	if err := h.failures.explain(nil); err != nil {
+	err = src.Memory.Run(context.Background(), spare.Restore, func(ctx context.Context) error {
+		if err := h.Within(ctx).verifySets(v, o.Meter); err != nil || !o.Deep {
+			return err
+		}
+		return h.Within(ctx).verifyDeep(v, o.Meter)
+	})
+	if err := h.failures.explain(err); err != nil {
 		return nil, err
 	}
 	v.Notes = append(v.Notes, h.failures.notes()...)
@@ -224,8 +228,8 @@ func (h *History) verifySegment(shard int, s *log.SegmentInfo, open bool, m *Met
 }
 
 // verifySets loads every snapshot set and compares its digest with the one on record, if there is
-// one.
-func (h *History) verifySets(v *Verified, m *Meter) {
+// one. It returns only a lack of memory, which is no finding.
+func (h *History) verifySets(v *Verified, m *Meter) error {
 	for _, b := range h.bad {
 		v.found(-1, fmt.Errorf("snapshot set %s: %w", b.ID, b.Err))
 	}
@@ -245,21 +249,42 @@ func (h *History) verifySets(v *Verified, m *Meter) {
 		if err := set.VerifyAnchor(h.fs, h.dir); err != nil {
 			v.found(-1, err)
 		}
+		s, err := h.sumOf(set, m)
+		if pass.Shortage(err) != nil {
+			return err
+		}
+		if err != nil {
+			v.found(-1, err)
+			continue
+		}
+		v.Sets = append(v.Sets, s)
+		if set.Digest != "" && set.Digest != s.Digest {
+			v.found(-1, fmt.Errorf("snapshot set %s has %d keys with digest %s, when it was taken it was %s", set.ID, s.Keys,
+				s.Digest, set.Digest))
+		}
+	}
+	return nil
+}
+
+// sumOf loads a set, and returns its number of keys and its digest. Both add up over ranges.
+func (h *History) sumOf(set *snapshot.Set, m *Meter) (SetSum, error) {
+	s := SetSum{ID: set.ID}
+	var sum uint64
+	err := h.inPasses(func(h *History) error {
 		m.Begin("loading snapshot set "+set.ID, set.Keys())
 		shards, err := h.loadSet(set, m)
-		if err == nil {
-			s := SetSum{ID: set.ID}
-			s.Keys, s.Digest = digest(shards, nil, 0)
-			v.Sets = append(v.Sets, s)
-			if set.Digest != "" && set.Digest != s.Digest {
-				v.found(-1, fmt.Errorf("snapshot set %s has %d keys with digest %s, when it was taken it was %s", set.ID, s.Keys,
-					s.Digest, set.Digest))
-			}
-		} else {
-			v.found(-1, err)
+		defer release(shards)
+		if err != nil {
+			return err
 		}
-		release(shards)
-	}
+		for _, ks := range shards {
+			keys, part := ks.Digest(nil, 0)
+			s.Keys, sum = s.Keys+keys, sum+part
+		}
+		return nil
+	})
+	s.Digest = command.FormatDigest(sum)
+	return s, err
 }
 
 func release(shards []*keyspaces.Shard) {
@@ -276,18 +301,18 @@ func (h *History) loadSet(set *snapshot.Set, m *Meter) ([]*keyspaces.Shard, erro
 	return shards, h.parallel(func(i int) error {
 		shards[i] = keyspaces.New(h.dir.HashSeed())
 		shards[i].BeginBulk()
-		f := folder{h: h, ks: shards[i], t: tick{m: m}}
+		f := folder{h: h, ks: shards[i], only: h.keeps, t: tick{m: m}}
 		defer f.t.end()
 		if err := h.foldSet(set, i, &f); err != nil {
 			return err
 		}
-		shards[i].EndBulk()
-		return nil
+		return h.endBulk(shards[i])
 	})
 }
 
-// verifyDeep folds the log to each set from the base before it, and compares the keys.
-func (h *History) verifyDeep(v *Verified, m *Meter) {
+// verifyDeep folds the log to each set from the base before it, and compares the keys. It returns
+// only a lack of memory.
+func (h *History) verifyDeep(v *Verified, m *Meter) error {
 	for i := 0; i < len(v.Sets); i++ {
 		s := &v.Sets[i]
 		before := h.baseOf(s.ID) - 1
@@ -305,9 +330,12 @@ func (h *History) verifyDeep(v *Verified, m *Meter) {
 				"compared", s.ID, from.name()))
 			continue
 		}
-		var r Compared
+		var r tally
 		if err == nil {
-			r, err = c.all(m)
+			err = h.inPasses(func(h *History) error { return c.in(h).addAll(&r, m) })
+		}
+		if pass.Shortage(err) != nil {
+			return err
 		}
 		if err != nil {
 			v.found(-1, fmt.Errorf("snapshot set %s, from %s: %w", s.ID, from.name(), err))
@@ -320,33 +348,7 @@ func (h *History) verifyDeep(v *Verified, m *Meter) {
 			v.found(-1, fmt.Errorf("snapshot set %s differs from the log folded from %s: %s", s.ID, s.Base, r.describe()))
 		}
 	}
-}
-
-// describe says for people how a set differs from the log.
-func (r *Compared) describe() string {
-	counts, examples := map[string]int{}, map[string][]byte{}
-	for _, c := range slices.Backward(r.Changes) {
-		kind := "keys with another value or TTL"
-		switch {
-		case c.Library():
-			kind = "other libraries of functions"
-		case c.Old == nil:
-			kind = "missing keys"
-		case c.New == nil:
-			kind = "keys that the log does not have"
-		}
-		counts[kind]++
-		examples[kind] = c.Key
-	}
-
-	var parts []string
-	for _, kind := range slices.Sorted(maps.Keys(counts)) {
-		parts = append(parts, fmt.Sprintf("%s: %d, such as %.100q", kind, counts[kind], examples[kind]))
-	}
-	if r.Misfits > 0 {
-		parts = append(parts, fmt.Sprintf("changes that don't fit their keys: %d", r.Misfits))
-	}
-	return strings.Join(parts, "; ")
+	return nil
 }
 
 // Differing returns the number of sets that differ from the log. Each is also in Damage.

@@ -24,4 +24,10 @@
 // meanwhile. So 1,000 clients take little more than one copy of the keys, also without a limit.
 // Queries and restores have separate places, and so do the jobs that wait for another machine. An
 // undo needs none, because a store runs one at a time.
+//
+// # Loads and tools
+//
+// A start or a full resync can't be divided, and is refused only if the kernel would end it. So a
+// Gauge watches it against the Ceiling, which has no reserve and counts swap. A tool such as kevy
+// verify has an account of its own, and leaves the server in its container what that has (ForTool).
 package spare

@@ -32,6 +32,7 @@ type System struct {
 	files  fs.FS
 	groups []string
 	named  func() int64
+	others []string                   // see ForTool: the directories of other processes in proc
 	last   atomic.Pointer[timedLimit] // see Limit
 }
 
@@ -98,9 +99,17 @@ func unreclaimable(stat map[string]int64) int64 {
 	return stat["anon"] + stat["sock"] + stat["shmem"] + kernel - stat["slab_reclaimable"]
 }
 
-// anonymous returns the resident memory of this process that no file backs.
+// anonymous returns the resident memory of this process and the others that no file backs.
 func (s *System) anonymous() int64 {
-	pages := strings.Fields(cgroup.File(s.files, "proc/self", "statm")) // size, resident, shared, ...
+	n := s.anonymousOf("proc/self")
+	for _, dir := range s.others {
+		n += s.anonymousOf(dir)
+	}
+	return n
+}
+
+func (s *System) anonymousOf(dir string) int64 {
+	pages := strings.Fields(cgroup.File(s.files, dir, "statm")) // size, resident, shared, ...
 	if len(pages) < 3 {
 		return 0
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/kevydb/kevy/internal/engine/keyspaces"
 	"github.com/kevydb/kevy/internal/engine/upkeep"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -41,6 +42,8 @@ type Options struct {
 	To string
 	// Follow keeps the copy up to date until ctx ends.
 	Follow bool
+	// Memory ends the copy with a *spare.ShortError before its keys exceed the memory. It may be nil.
+	Memory *spare.Gauge
 	// Resumed, if not nil, is called when an earlier copy is continued. Its arguments describe what
 	// the copy has.
 	Resumed func(keys int, digest string)
@@ -294,6 +297,9 @@ func (c *copier) apply(_ context.Context, b *mirror.Batch) error {
 		}
 		e.DB = uint16(b.Changes[i].DB)
 		c.effects = append(c.effects, e)
+		if err := c.o.Memory.Expect(keyspaces.LoadBytes(&e)); err != nil {
+			return err
+		}
 	}
 
 	if len(c.effects) == 0 {
