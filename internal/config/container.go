@@ -73,10 +73,14 @@ func MemoryFor(maxmemory int64) int64 {
 	return 2*keys + keys/4 + program
 }
 
-// CheckMemory returns an error if a server that reaches maxmemory needs more than limit bytes.
-// A limit of 0 means none.
+// CheckMemory returns an error if a server that reaches maxmemory needs more than limit bytes, or
+// has no maxmemory. A limit of 0 means none.
 func (c *Config) CheckMemory(limit int64) error {
-	if limit == 0 || c.MaxMemory == 0 || MemoryFor(c.MaxMemory) <= limit {
+	if limit != 0 && c.MaxMemory == 0 {
+		return fmt.Errorf("maxmemory is not set, so the keys can grow until the kernel kills the server at its memory "+
+			"limit of %dmb: set maxmemory", limit>>20)
+	}
+	if limit == 0 || MemoryFor(c.MaxMemory) <= limit {
 		return nil
 	}
 	return fmt.Errorf("maxmemory %dmb does not fit the container's memory limit of %dmb, so the kernel may kill the "+

@@ -49,6 +49,16 @@ func TestCheckMemory(t *testing.T) {
 	}
 }
 
+func TestLimitWithoutMaxMemory(t *testing.T) {
+	c := load(t, nil, nil)
+	if err := c.CheckMemory(512 << 20); err == nil || !strings.Contains(err.Error(), "512mb: set maxmemory") {
+		t.Error(err)
+	}
+	if err := c.CheckMemory(0); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestPasswordFile(t *testing.T) {
 	for _, text := range []string{"a b", "a b\n", "\ufeffa b\r\n"} {
 		if c := load(t, []string{"--requirepass-file", conf(t, text)}, nil); c.RequirePass != "a b" {

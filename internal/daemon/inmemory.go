@@ -37,12 +37,16 @@ func chooseMemory(cfg *config.Config, besideRedis bool) error {
 // keepsNothing reports whether a directory is a tmpfs or not writable. Of one that does not exist,
 // the nearest parent counts.
 func keepsNothing(dir string) bool {
-	dir = vfs.AbsPath(dir)
-	err := unix.Access(dir, unix.W_OK)
-	if errors.Is(err, fs.ErrNotExist) && dir != filepath.Dir(dir) {
-		return keepsNothing(filepath.Dir(dir))
+	dir = nearestExisting(vfs.AbsPath(dir))
+	return unix.Access(dir, unix.W_OK) != nil || isTmpfs(dir)
+}
+
+// nearestExisting returns an absolute path if it exists, and else its nearest parent that does.
+func nearestExisting(dir string) string {
+	for errors.Is(unix.Access(dir, unix.F_OK), fs.ErrNotExist) && dir != filepath.Dir(dir) {
+		dir = filepath.Dir(dir)
 	}
-	return err != nil || isTmpfs(dir)
+	return dir
 }
 
 // keepInMemory changes the options of a store so that it writes no file. The defaults of the

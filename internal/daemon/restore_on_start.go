@@ -12,8 +12,10 @@ import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/history/pass"
 	"github.com/kevydb/kevy/internal/history/source"
 	"github.com/kevydb/kevy/internal/server"
+	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -35,6 +37,7 @@ func restoreOnStart(cfg *config.Config, logger *slog.Logger, signals <-chan os.S
 func awaitRestore(cfg *config.Config, logger *slog.Logger, signals <-chan os.Signal) error {
 	o := history.RestoreOptions{
 		To: vfs.AbsPath(cfg.Dir), BesideFiles: true, Interrupt: new(history.Interrupt), Meter: new(history.Meter),
+		Memory: spare.New(memoryOf(cfg).Ceiling),
 	}
 	progress := func() float64 {
 		_, done, total := o.Meter.Read()
@@ -77,6 +80,9 @@ func restoreNewest(cfg *config.Config, o history.RestoreOptions, logger *slog.Lo
 
 	o.From, o.Continues = from.Source, true
 	r, err := history.Restore(o)
+	if short := pass.Shortage(err); short != nil {
+		return fmt.Errorf("%w; nothing was changed. Raise the limit", &engine.MemoryError{Limit: short.Limit})
+	}
 	if err != nil {
 		return err
 	}

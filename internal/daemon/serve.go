@@ -138,9 +138,7 @@ func logWarnings(logger *slog.Logger, cfg *config.Config) {
 	for _, group := range cfg.Ignored {
 		logger.Warn("parameters without effect", "given", strings.Join(group.Given, ", "), "reason", group.Reason)
 	}
-	if err := cfg.CheckMemory(config.MemoryLimit()); err != nil {
-		logger.Warn(err.Error())
-	}
+	warnOfMemory(logger, cfg)
 	if err := CheckTimeZone(); err != nil {
 		logger.Warn(err.Error())
 	}
@@ -371,6 +369,7 @@ func engineOptions(cfg *config.Config, logger *slog.Logger) engine.Options {
 	return engine.Options{
 		Logger: logger, PinFor: holdFor, Databases: int(cfg.Databases),
 		Limits: &limits, Snapshots: &snapshots, Collect: debug.FreeOSMemory, AwaitOldValues: len(cfg.FeedOldValues) > 0,
+		Ceiling:   memoryOf(cfg).Ceiling,
 		AuditHold: selfaudit.Held(vfs.OS(), filepath.ToSlash(cfg.Dir)),
 		Chosen:    &upkeep.Chosen{Time: true, Size: true, Sets: true}, // see keepStoredRetention
 		Log: log.Options{
@@ -459,6 +458,9 @@ func addresses(cfg *config.Config) string {
 
 // explain adds to an error of opening the data directory what the user can do.
 func explain(cfg *config.Config, err error) error {
+	if short, ok := errors.AsType[*engine.MemoryError](err); ok {
+		return refuseStart(cfg, short)
+	}
 	switch {
 	case errors.Is(err, vfs.ErrLocked):
 		return fmt.Errorf("data directory %s is in use by another kevy: stop that one, or choose another "+

@@ -18,6 +18,7 @@ import (
 	"github.com/kevydb/kevy/internal/engine/snapwriter"
 	"github.com/kevydb/kevy/internal/engine/summary"
 	"github.com/kevydb/kevy/internal/engine/upkeep"
+	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
@@ -62,6 +63,9 @@ type Options struct {
 	AwaitOldValues bool
 	// Loading, if set, shows the progress of Open and can stop it.
 	Loading *Loading
+	// Ceiling, if set, measures how far the process is from being killed. A start or a full copy that
+	// would go beyond that ends with a *MemoryError.
+	Ceiling func() spare.Reading
 	// Logger gets what operators should know. nil drops it.
 	Logger *slog.Logger
 
@@ -250,7 +254,7 @@ func (e *Engine) start(rep *Report) error {
 		lockorder.Number(&e.shards[i].mu)
 		e.shards[i].lg.Store(e.Dir().Log(i))
 	}
-	if err := e.load(rep, log.LimitWritten, e.opt.Loading); err != nil {
+	if err := e.load(rep, log.LimitWritten, e.opt.Loading, spare.NewGauge(e.opt.Ceiling)); err != nil {
 		return err
 	}
 
@@ -416,7 +420,7 @@ func (e *Engine) markBroken(err error) {
 		e.lock(e.all())
 		defer e.unlock(e.all())
 		var rep Report
-		if err := e.load(&rep, log.LimitVisible, nil); err != nil {
+		if err := e.load(&rep, log.LimitVisible, nil, nil); err != nil {
 			e.logger.Error("can't undo writes in memory that the log has refused: reads may show them until the restart",
 				"error", err)
 		}

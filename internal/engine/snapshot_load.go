@@ -9,6 +9,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/engine/catalog"
 	"github.com/kevydb/kevy/internal/engine/keyspaces"
+	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -16,8 +17,8 @@ import (
 )
 
 // load folds the newest snapshot set and the log after it, up to limit, into fresh keyspaces. Each
-// shard has its own goroutine. watched may be nil. REQUIRES: nobody else uses the shards.
-func (e *Engine) load(rep *Report, limit log.Limit, watched *Loading) error {
+// shard has its own goroutine. watched and gauge may be nil. REQUIRES: nobody else uses the shards.
+func (e *Engine) load(rep *Report, limit log.Limit, watched *Loading, gauge *spare.Gauge) error {
 	id, cursors := e.Dir().Snapshot()
 	rep.Snapshot = id
 	var set snapshot.Set
@@ -42,7 +43,8 @@ func (e *Engine) load(rep *Report, limit log.Limit, watched *Loading) error {
 				from = &cursors[i]
 			}
 			o := log.ReaderOptions{Limit: limit, Follow: true}
-			fresh[i], since[i], errs[i] = e.loadShard(i, id, from, o, &loadMeter{to: watched})
+			meter := &loadMeter{to: watched, loadMemory: loadMemory{gauge: gauge}}
+			fresh[i], since[i], errs[i] = e.loadShard(i, id, from, o, meter)
 		})
 	}
 	wg.Wait()
@@ -107,7 +109,9 @@ func (e *Engine) loadShard(
 			return ks, since, setErr(set, err)
 		}
 		if fewFrames(dir.Log(i), *from, ks.Len()) {
-			ks.EndBulk()
+			if err := meter.endBulk(ks); err != nil {
+				return ks, since, err
+			}
 		}
 	}
 
@@ -115,8 +119,7 @@ func (e *Engine) loadShard(
 	if err != nil {
 		return ks, since, err
 	}
-	ks.EndBulk()
-	return ks, since, nil
+	return ks, since, meter.endBulk(ks)
 }
 
 // fewFrames reports whether few frames follow the cursor, compared with the number of keys. Then
@@ -133,6 +136,9 @@ func loadSnapshot(fsys vfs.FS, path string, ks *keyspaces.Shard, meter *loadMete
 			if err := meter.report(int64(ks.Len())); err != nil {
 				return err
 			}
+		}
+		if err := meter.admit(ks, ef); err != nil {
+			return err
 		}
 		ahead.Before(next, ks, ef.DB)
 		return ks.Fold(ef)
@@ -172,6 +178,9 @@ func replay(
 		}
 		ahead.Before(r.Ahead(), ks, f.DB)
 		if err = f.Effect(&ef); err == nil {
+			err = meter.admit(ks, &ef)
+		}
+		if err == nil {
 			err = ks.Fold(&ef)
 		}
 		if err != nil {
@@ -200,5 +209,5 @@ func (e *Engine) Reload(save bool) error {
 		return err
 	}
 	var rep Report
-	return e.load(&rep, log.LimitWritten, nil)
+	return e.load(&rep, log.LimitWritten, nil, nil)
 }

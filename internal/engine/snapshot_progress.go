@@ -41,8 +41,9 @@ func (l *Loading) expect(dir *log.Dir, set *snapshot.Set) {
 // reportEvery is the number of effects between two reports of a shard, about a millisecond's work.
 const reportEvery = 1 << 10
 
-// loadMeter reports the steps of one shard to a Loading, which may be nil.
+// loadMeter reports the steps of one shard to a Loading, which may be nil, and watches its memory.
 type loadMeter struct {
+	loadMemory
 	to       *Loading
 	effects  int
 	reported int64

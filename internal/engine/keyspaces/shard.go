@@ -295,6 +295,9 @@ func (k *Shard) BeginBulk() {
 	}
 }
 
+// InBulk reports whether EndBulk is still to come.
+func (k *Shard) InBulk() bool { return k.bulk }
+
 // EndBulk ends BeginBulk. Calling it again does nothing.
 func (k *Shard) EndBulk() {
 	k.bulk = false
