@@ -97,6 +97,8 @@ type Engine struct {
 	primaryPoint primaryPoint // newest consistent point of the primary
 	replacing    atomic.Bool  // the logs are closed and others are about to replace them
 
+	spareMemory atomic.Pointer[func() spare.Reading] // see SetSpareMemory
+
 	listening     atomic.Pointer[Listener] // see Listen
 	wanted        atomic.Uint32            // what the listener wants to know; see SetWanted
 	notifications pendingNotifications     // groups that the listener hears of when they are safe

@@ -9,6 +9,7 @@ import (
 	"github.com/kevydb/kevy/internal/engine/keyspaces"
 	"github.com/kevydb/kevy/internal/engine/snapwriter"
 	"github.com/kevydb/kevy/internal/engine/upkeep"
+	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
@@ -133,12 +134,19 @@ func (o *Origin) Lacks(dir *log.Dir, diverged bool) bool {
 // REQUIRES: all files are complete and synced; the store is a replica.
 func (b *Bootstrap) Finish(o Origin, fork []log.Cursor) (kept []string, err error) {
 	e := b.e
+	defer e.reloadDropped()
 	fresh := make([]*keyspaces.Shard, len(e.shards))
-	for i := range fresh {
-		if fresh[i], err = b.load(i, o.HashSeed); err != nil {
-			keyspaces.ReleaseAll(fresh[:i])
-			return nil, err
+	err = e.loadNext(func(gauge *spare.Gauge) (err error) {
+		for i := range fresh {
+			if fresh[i], err = b.load(i, o.HashSeed, gauge); err != nil {
+				keyspaces.ReleaseAll(fresh[:i])
+				return err
+			}
 		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
 	}
 
 	if err = e.allow(snapwriter.Features(&b.set)); err == nil {
@@ -150,24 +158,28 @@ func (b *Bootstrap) Finish(o Origin, fork []log.Cursor) (kept []string, err erro
 	}
 
 	kept, err = e.replaceBase(b.replacement, baseOf(&b.set, o, fork), fresh, o.Lacks(e.Dir(), fork != nil))
+	e.reloadDropped() // before retention may remove the files of the old keys
 	b.e = nil
 	b.replacement.End()
 	return kept, err
 }
 
 // load folds and checks the file of a shard.
-func (b *Bootstrap) load(shard int, seed uint64) (*keyspaces.Shard, error) {
+func (b *Bootstrap) load(shard int, seed uint64, gauge *spare.Gauge) (*keyspaces.Shard, error) {
 	ks := keyspaces.NewWith(seed, b.e.settings)
 	ks.BeginBulk()
-	h, err := loadSnapshot(b.e.fs, snapshot.ShardPath(b.tmp, shard), ks, &loadMeter{})
+	meter := &loadMeter{loadMemory: loadMemory{gauge: gauge}}
+	h, err := loadSnapshot(b.e.fs, snapshot.ShardPath(b.tmp, shard), ks, meter)
 	if err == nil {
 		err = b.set.Check(&h, shard, seed)
+	}
+	if err == nil {
+		err = meter.endBulk(ks)
 	}
 	if err != nil {
 		ks.Release()
 		return nil, err
 	}
-	ks.EndBulk()
 	return ks, nil
 }
 
@@ -201,11 +213,13 @@ func (e *Engine) Rewind(to []log.Cursor) (kept []string, err error) {
 		return nil, err
 	}
 
+	unseen := slices.Equal(to, beforeCopy(e)) // no client has seen an unfinished copy
+	defer e.reloadDropped()
 	fresh, since, back, err := e.stateAt(to)
 	if err != nil {
 		return nil, err
 	}
-	if !slices.Equal(to, beforeCopy(e)) { // no client has seen an unfinished copy
+	if !unseen {
 		replacement.BeforeRewind()
 	}
 
@@ -218,7 +232,7 @@ func (e *Engine) Rewind(to []log.Cursor) (kept []string, err error) {
 }
 
 // stateAt folds the state at the cursors. back names the snapshot set from which the log leads
-// there, and since counts the log after that set.
+// there, and since counts the log after that set. It may drop the present keys: see loadNext.
 func (e *Engine) stateAt(to []log.Cursor) (fresh []*keyspaces.Shard, since []logSize,
 	back *log.RewindTarget, err error,
 ) {
@@ -242,17 +256,23 @@ func (e *Engine) stateAt(to []log.Cursor) (fresh []*keyspaces.Shard, since []log
 	}
 
 	fresh, since = make([]*keyspaces.Shard, len(e.shards)), make([]logSize, len(e.shards))
-	for i := range fresh {
-		var c *log.Cursor
-		if back.Set != "" {
-			c = &back.Cursors[i]
+	err = e.loadNext(func(gauge *spare.Gauge) (err error) {
+		for i := range fresh {
+			var c *log.Cursor
+			if back.Set != "" {
+				c = &back.Cursors[i]
+			}
+			o := log.ReaderOptions{Limit: log.LimitEnd, End: to[i], Follow: true}
+			fresh[i], since[i], err = e.loadShard(i, back.Set, c, o, &loadMeter{loadMemory: loadMemory{gauge: gauge}})
+			if err != nil {
+				keyspaces.ReleaseAll(fresh[:i+1])
+				return err
+			}
 		}
-		o := log.ReaderOptions{Limit: log.LimitEnd, End: to[i], Follow: true}
-		if fresh[i], since[i], err = e.loadShard(i, back.Set, c, o, &loadMeter{}); err != nil {
-			fresh[i].Release()
-			keyspaces.ReleaseAll(fresh[:i])
-			return nil, nil, nil, fmt.Errorf("%w: %w", ErrCannotRewind, err)
-		}
+		return nil
+	})
+	if err != nil {
+		return nil, nil, nil, fmt.Errorf("%w: %w", ErrCannotRewind, err)
 	}
 	return fresh, since, back, nil
 }

@@ -23,8 +23,8 @@ import (
 // restart. Commands then get keyspaces.ErrCopying, and no snapshot is taken. So the newest snapshot
 // always leads to the state before the copy, to which a promotion rewinds.
 
-// Copying reports whether the log ends between the marks of a full copy. The result holds for as
-// long as the caller holds a shard's lock.
+// Copying reports whether the log ends between the marks of a full copy, or the keys are dropped to
+// make room for one. The result holds for as long as the caller holds a shard's lock.
 func (e *Engine) Copying() bool { return e.markers.copying.Load() }
 
 // hiddenByCopy replies keyspaces.ErrCopying and returns true if the command of c looks at keys.
@@ -50,6 +50,9 @@ func beforeCopy(e *Engine) []log.Cursor {
 func abandonCopy(e *Engine) error {
 	if !e.Copying() {
 		return nil
+	}
+	if e.markers.dropped.Load() {
+		return keyspaces.ErrCopying
 	}
 	kept, err := e.Rewind(beforeCopy(e))
 	if err != nil {
@@ -99,6 +102,16 @@ func (l *Loader) LogDifferences(ctx context.Context, ownsLog bool) (Differences,
 
 	// The differences are writes like any others: old history may have to make room for them.
 	l.replacement.End()
+
+	// The store grows to the size of the copy while the copy is still in memory.
+	growth := -e.UsedBytes()
+	for _, ks := range l.fresh {
+		growth += ks.UsedBytes()
+	}
+	if err := l.memory.expect(max(growth, 0)); err != nil {
+		return Differences{}, err
+	}
+
 	w := &copyWriter{ctx: ctx, e: e}
 	if !ownsLog {
 		if err := w.beginGeneration(); err != nil {

@@ -4,6 +4,7 @@ import (
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine/keyspaces"
 	"github.com/kevydb/kevy/internal/engine/upkeep"
+	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/state"
 )
@@ -18,6 +19,7 @@ type Loader struct {
 	replacement *upkeep.Replacement
 	fresh       []*keyspaces.Shard
 	first       []*state.Keyspace // of database 0, by shard
+	memory      loadMemory
 }
 
 // NewLoader returns a Loader with an empty state. It returns ErrSaving or ErrRewriting while a
@@ -28,6 +30,7 @@ func (e *Engine) NewLoader() (*Loader, error) {
 		return nil, err
 	}
 	l := &Loader{e: e, replacement: replacement, fresh: make([]*keyspaces.Shard, len(e.shards))}
+	l.memory.gauge = spare.NewGauge(e.opt.Ceiling)
 	for i := range l.fresh {
 		l.fresh[i] = keyspaces.NewWith(e.Seed(), e.settings)
 		l.fresh[i].BeginBulk()
@@ -59,10 +62,14 @@ func (l *Loader) Run(c *command.Ctx) error {
 	return nil
 }
 
-// Fold folds an effect on a shard of the new state. now is the time of the access in unix ms.
+// Fold folds an effect on a shard of the new state. now is the time of the access in unix ms. It
+// returns a *MemoryError if the new state does not fit beside the old one.
 func (l *Loader) Fold(p *command.Planned, now int64) error {
 	k := l.fresh[p.Shard]
 	k.SetClock(now)
+	if err := l.memory.admit(k, &p.Effect); err != nil {
+		return err
+	}
 	if err := k.Fold(&p.Effect); err != nil {
 		return err
 	}
@@ -82,7 +89,10 @@ func (l *Loader) Finish(from log.Cursor) error {
 	lineage := e.Dir().Restored(from)
 	at := make([]log.Cursor, len(l.fresh))
 	for i, ks := range l.fresh {
-		ks.EndBulk()
+		if err := l.memory.endBulk(ks); err != nil {
+			keyspaces.ReleaseAll(l.fresh)
+			return err
+		}
 		at[i].Generation = lineage[i][0].Generation
 	}
 

@@ -67,6 +67,7 @@ type dbKey struct {
 func (sh *shard) use(k *keyspaces.Shard) {
 	sh.dbs = *k
 	sh.first[sh.id] = sh.dbs.First()
+	sh.markers.dropped.Store(false)
 	sh.showMarker()
 	sh.showCopy()
 }

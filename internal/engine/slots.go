@@ -20,6 +20,9 @@ type markers struct {
 	limit atomic.Pointer[slot.Marker]
 	// copying says that the log ends between the marks of a full copy.
 	copying atomic.Bool
+	// dropped says that the keyspaces are empty whatever the log has, and implies copying: see
+	// dropKeys.
+	dropped atomic.Bool
 	counted atomic.Bool // see CountSlots
 
 	mu      sync.Mutex

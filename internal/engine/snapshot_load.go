@@ -19,13 +19,24 @@ import (
 // load folds the newest snapshot set and the log after it, up to limit, into fresh keyspaces. Each
 // shard has its own goroutine. watched and gauge may be nil. REQUIRES: nobody else uses the shards.
 func (e *Engine) load(rep *Report, limit log.Limit, watched *Loading, gauge *spare.Gauge) error {
+	fresh, since, err := e.foldStored(rep, limit, watched, gauge)
+	if err == nil {
+		e.useFolded(rep, fresh, since)
+	}
+	return err
+}
+
+// foldStored is the part of load that reads the directory, and needs no lock.
+func (e *Engine) foldStored(
+	rep *Report, limit log.Limit, watched *Loading, gauge *spare.Gauge,
+) ([]*keyspaces.Shard, []logSize, error) {
 	id, cursors := e.Dir().Snapshot()
 	rep.Snapshot = id
 	var set snapshot.Set
 	if id != "" {
 		var err error
 		if set, err = snapshot.ReadSet(e.fs, e.Dir().Path(), id); err != nil {
-			return setErr(id, err)
+			return nil, nil, setErr(id, err)
 		}
 	}
 	if watched != nil {
@@ -51,9 +62,13 @@ func (e *Engine) load(rep *Report, limit log.Limit, watched *Loading, gauge *spa
 
 	if err := errors.Join(errs...); err != nil {
 		keyspaces.ReleaseAll(fresh)
-		return err
+		return nil, nil, err
 	}
+	return fresh, since, nil
+}
 
+// useFolded makes the result of foldStored the state. REQUIRES: nobody else uses the shards.
+func (e *Engine) useFolded(rep *Report, fresh []*keyspaces.Shard, since []logSize) {
 	for i, k := range fresh {
 		sh := e.shards[i]
 		if sh.dbs.First() != nil {
@@ -68,7 +83,6 @@ func (e *Engine) load(rep *Report, limit log.Limit, watched *Loading, gauge *spa
 		rep.Keys += k.Len()
 		rep.Frames += since[i].frames
 	}
-	return nil
 }
 
 // setErr returns the error for the snapshot set in use if it can't be loaded. A missing file counts

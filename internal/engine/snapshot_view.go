@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/engine/keyspaces"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
@@ -62,6 +63,9 @@ func (e *Engine) Freeze(c *command.Ctx, db, shard int) (*Frozen, error) {
 		return nil, errFlushed
 	}
 	if c != nil && c.Pending != nil {
+		if e.markers.dropped.Load() {
+			return nil, keyspaces.ErrCopying
+		}
 		f := sh.freeze(db, &e.consistency)
 		f.cursor.Offset += c.Pending(shard)
 		f.release = func() error {
@@ -75,6 +79,9 @@ func (e *Engine) Freeze(c *command.Ctx, db, shard int) (*Frozen, error) {
 	var t Ticket
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
+	if e.markers.dropped.Load() { // the keys are not those of the cursor
+		return nil, keyspaces.ErrCopying
+	}
 	f := sh.freeze(db, &e.consistency)
 	t.note(sh)
 	f.release = func() error {

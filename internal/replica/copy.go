@@ -168,6 +168,9 @@ func (r *Replica) copyAll(ctx context.Context, c *client.Conn, fork []log.Cursor
 		}
 	}
 	kept, err := boot.Finish(origin, fork)
+	if short, ok := errors.AsType[*engine.MemoryError](err); ok {
+		err = fmt.Errorf("%w: the full resync: %w: raise that limit", ErrRefused, short)
+	}
 	if err != nil {
 		return errors.Join(err, r.abandon())
 	}

@@ -183,6 +183,7 @@ func New(o Options) (*Server, error) {
 	srv.shardsWanted = make(chan struct{})
 	srv.audit = audit.New(srv.log)
 	srv.system = spare.NewSystem(os.DirFS("/"), func() int64 { return srv.config().MemoryLimit })
+	srv.eng.SetSpareMemory(srv.system.Read)
 	srv.jobMemory = spare.New(srv.system.Read)
 	srv.unread = unread.New(srv.system.ReadWith)
 	srv.cfg.Store(o.Config.Clone())

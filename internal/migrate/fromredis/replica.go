@@ -163,6 +163,10 @@ func classify(err error) error {
 		refusal.Command, refusal.Reply = fmt.Sprintf("command %.40q", refusal.Name), words.OneLine(refusal.Reply)
 		return fmt.Errorf("%w: %w", replica.ErrRefused, refusal)
 	}
+	if short, ok := errors.AsType[*engine.MemoryError](err); ok {
+		return fmt.Errorf("%w: the full resync: %w. It needs room for the old and the new keys: raise that limit",
+			replica.ErrRefused, short)
+	}
 	var bad *rdb.FileError
 	unreadable := errors.As(err, &bad) && !isLost(bad.Err)
 	if unreadable || errors.As(err, new(*DatabaseError)) {

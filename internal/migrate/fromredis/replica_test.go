@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/command/rdb"
+	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/replica"
 )
 
@@ -22,6 +23,7 @@ func TestClassed(t *testing.T) {
 		{&rdb.FileError{Err: io.ErrUnexpectedEOF}, false},
 		{&CommandError{Command: "VADD"}, true},
 		{&DatabaseError{DB: 3, Count: 1}, true},
+		{&engine.MemoryError{Limit: 1 << 30}, true},
 		{io.EOF, false},
 	} {
 		err := classify(fmt.Errorf("the copy: %w", c.err))
