@@ -66,11 +66,15 @@ func (c *Config) warnOfEmptyFile(what, path string) {
 }
 
 // MemoryFor returns the memory that a server needs for a maxmemory, by the manual's rule: the keys,
-// their old values during a snapshot, a quarter for partly used pages, and the program.
+// half as much for partly used pages and for jobs such as snapshots, and the program. In a small
+// server the fixed buffers would take most of that half, so it gets room for its keys twice.
 func MemoryFor(maxmemory int64) int64 {
-	const program, beyondAnyMachine = 75 << 20, 1 << 60
+	const program, small, beyondAnyMachine = 75 << 20, 200 << 20, 1 << 60
 	keys := min(maxmemory, beyondAnyMachine)
-	return 2*keys + keys/4 + program
+	if keys < small {
+		return 2*keys + keys/4 + program
+	}
+	return keys + keys/2 + program
 }
 
 // CheckMemory returns an error if a server that reaches maxmemory needs more than limit bytes, or

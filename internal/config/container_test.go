@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -38,13 +39,16 @@ func TestEmptyFilesGetWarnings(t *testing.T) {
 }
 
 func TestCheckMemory(t *testing.T) {
-	c := load(t, []string{"--maxmemory", "200mb"}, nil)
-	if err := c.CheckMemory(524 << 20); err == nil || !strings.Contains(err.Error(), "at least 525mb") {
-		t.Error(err)
-	}
-	for _, limit := range []int64{0, 525 << 20} {
-		if err := c.CheckMemory(limit); err != nil {
-			t.Error(err)
+	for maxmemory, mb := range map[string]int64{"100mb": 300, "200mb": 375, "2000mb": 3075} {
+		c := load(t, []string{"--maxmemory", maxmemory}, nil)
+		advice := fmt.Sprintf("at least %dmb", mb)
+		if err := c.CheckMemory((mb - 1) << 20); err == nil || !strings.Contains(err.Error(), advice) {
+			t.Errorf("%s: %v", maxmemory, err)
+		}
+		for _, limit := range []int64{0, mb << 20} {
+			if err := c.CheckMemory(limit); err != nil {
+				t.Error(err)
+			}
 		}
 	}
 }

@@ -17,7 +17,7 @@
 {{- if lt $mib 128 }}
   {{- fail (printf "resources: the memory %dMi is too small; give a server at least 128Mi, or set maxmemory" $mib) }}
 {{- end }}
-{{- /* The manual's rule: the container needs 2.25 × maxmemory + 75 MB. */}}
+{{- /* With 2.25 × maxmemory + 75 MB in the container, no write waits for memory. */}}
 {{- $size := printf "%dmb" (div (mul (sub $mib 75) 4) 9) }}
 {{- /* Only the values of earlier charts are empty. One of them gave 70%; the other had a limit of 6375Mi. */}}
 {{- if and (not .root.Values.maxmemory) (ne $mib 6375) }}

@@ -54,9 +54,10 @@ func TestSizingOfMemory(t *testing.T) {
 
 // TestOneRuleForMemory checks that the warning at the start has the rule of the page.
 func TestOneRuleForMemory(t *testing.T) {
-	const maxmemory = 1600 << 20
-	if page, code := memoryOnPage(t, maxmemory), config.MemoryFor(maxmemory); page != code {
-		t.Errorf("the page gives %d bytes, and the server wants %d", page, code)
+	for _, maxmemory := range []int64{199 << 20, 200 << 20, 1600 << 20} {
+		if page, code := memoryOnPage(t, maxmemory), config.MemoryFor(maxmemory); page != code {
+			t.Errorf("the page gives %d bytes, and the server wants %d", page, code)
+		}
 	}
 }
 
@@ -81,8 +82,11 @@ func TestCacheWithoutHistory(t *testing.T) {
 
 // memoryOnPage returns the bytes that the page's rule gives for a maxmemory.
 func memoryOnPage(t *testing.T, maxmemory int64) int64 {
-	formula := regexp.MustCompile("([\\d.]+) × `maxmemory` \\+ (\\d+) MB")
-	m := formula.FindStringSubmatch(readPage(t, "docs/guides/operate.md"))
+	formula := "([\\d.]+) × `maxmemory` \\+ (\\d+) MB"
+	if maxmemory < 200<<20 {
+		formula = "below 200 MB,\\s+give it " + formula
+	}
+	m := regexp.MustCompile(formula).FindStringSubmatch(readPage(t, "docs/guides/operate.md"))
 	if m == nil {
 		t.Fatal("the page has no rule for memory")
 	}
