@@ -20,6 +20,7 @@ type matchCache struct {
 	mu    sync.Mutex
 	list  []*chunkMatches // the most recently used last
 	bytes int
+	small bool
 }
 
 // chunkMatches is what some prefixes match in a chunk. It never changes.
@@ -94,7 +95,24 @@ func (x *matchCache) put(m *chunkMatches) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.list = append(x.list, m)
-	for x.bytes += m.bytes; x.bytes > matchCacheBytes || len(x.list) > matchCacheLen; {
+	x.bytes += m.bytes
+	x.trim()
+}
+
+func (x *matchCache) shrink(small bool) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.small = small
+	x.trim()
+}
+
+// trim drops the least recently used matches that have no room. REQUIRES: mu held.
+func (x *matchCache) trim() {
+	most := matchCacheBytes
+	if x.small {
+		most /= smallShare
+	}
+	for x.bytes > most || len(x.list) > matchCacheLen {
 		x.bytes -= x.list[0].bytes
 		x.list = slices.Delete(x.list, 0, 1)
 	}

@@ -301,6 +301,7 @@ type chunkCache struct {
 	list [cachedChunks]cachedChunk // the most recently used chunk first
 
 	matches matchCache
+	small   bool // see Dir.ShrinkCache; guarded by mu
 }
 
 // cachedChunks is the number of chunks in a directory's cache. So the cache takes at most that many
@@ -336,4 +337,26 @@ func (x *chunkCache) put(key chunkKey, raw []byte) {
 	defer x.mu.Unlock()
 	copy(x.list[1:], x.list[:])
 	x.list[0] = cachedChunk{key, raw}
+	x.trim()
+}
+
+// trim drops the chunks that a small cache has no room for. REQUIRES: mu held.
+func (x *chunkCache) trim() {
+	if x.small {
+		clear(x.list[cachedChunks/smallShare:])
+	}
+}
+
+// smallShare is how many times less a shrunk cache keeps.
+const smallShare = 4
+
+// ShrinkCache makes the cache of sealed segments keep a quarter of its usual 32 MB, or all of it
+// again. It is for a program that is short of memory: readers then decode more often.
+func (d *Dir) ShrinkCache(small bool) {
+	x := &d.cache
+	x.matches.shrink(small)
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.small = small
+	x.trim()
 }

@@ -45,6 +45,13 @@ func dropWhenUnused(feed weak.Pointer[Feed], index weak.Pointer[search.Index], u
 	})
 }
 
+// Shrink calls search.Index.Shrink of the present index. A later index begins with its full size.
+func (f *Feed) Shrink(small bool) {
+	if x := f.index.Load(); x != nil {
+		x.Shrink(small)
+	}
+}
+
 // Searches returns the figures of the index for consumers that are behind.
 func (f *Feed) Searches() (s search.Stats) {
 	if x := f.index.Load(); x != nil {

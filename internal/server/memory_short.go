@@ -3,7 +3,9 @@ package server
 import (
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/cadence"
 	"github.com/kevydb/kevy/internal/engine/pace"
+	"github.com/kevydb/kevy/internal/spare"
 )
 
 // What the server does near the memory limit of its machine or container.
@@ -14,6 +16,30 @@ func (srv *Server) paceWrites() {
 		srv.memoryQueue.Hold(hold)
 		srv.setGate(gateViews, hold)
 	}})
+}
+
+// fitCaches shrinks the caches for readers of the log while memory is short, until the server stops.
+// They take up to 60 MB, which is half of what the sizing rule leaves a server of 200 MB.
+func (srv *Server) fitCaches() {
+	for small := false; ; {
+		select {
+		case <-cadence.After(time.Second):
+		case <-srv.ctx.Done():
+			return
+		}
+		small = needsSmallCaches(srv.system.Read(), small)
+		srv.eng.Dir().ShrinkCache(small)
+		srv.feed.Shrink(small)
+	}
+}
+
+// needsSmallCaches decides by a reading. Small caches grow again only when their full size leaves
+// memory to spare, or they would shrink and grow in turns.
+func needsSmallCaches(m spare.Reading, small bool) bool {
+	if small {
+		return m.Spare < min(m.Limit/4, 128<<20)
+	}
+	return m.Spare < min(m.Limit/8, 64<<20)
 }
 
 // Evictable implements unread.Conn.

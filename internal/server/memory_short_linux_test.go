@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wait"
@@ -179,6 +180,19 @@ func TestSubscribersThatDoNotRead(t *testing.T) {
 		}
 		if !slices.ContainsFunc(all[1:], isReset) {
 			t.Error("no connection was reset")
+		}
+	}
+}
+
+func TestNeedsSmallCaches(t *testing.T) {
+	small := false
+	for _, step := range []struct {
+		limitMB, spareMB int64
+		want             bool
+	}{{400, 90, false}, {400, 40, true}, {400, 90, true}, {400, 110, false}, {8000, 200, false}, {0, 1 << 40, false}} {
+		small = needsSmallCaches(spare.Reading{Limit: step.limitMB << 20, Spare: step.spareMB << 20}, small)
+		if small != step.want {
+			t.Errorf("%+v: got %t", step, small)
 		}
 	}
 }

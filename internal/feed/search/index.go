@@ -33,6 +33,7 @@ type Index struct {
 	queries   atomic.Int64 // between Query.Join and Query.Leave
 	decoded   atomic.Uint64
 	names     names
+	small     atomic.Bool // see Shrink
 
 	mu    sync.Mutex
 	clock uint64 // counts uses, for dropping what was used least recently
@@ -72,6 +73,26 @@ func NewIndex(dir *log.Dir) *Index {
 
 // Dir returns the directory of the index.
 func (x *Index) Dir() *log.Dir { return x.dir }
+
+// Shrink makes the index keep a quarter of its usual lists and names, or all of them again.
+// Consumers that are behind then search more of the log by themselves.
+func (x *Index) Shrink(small bool) {
+	if x.small.Swap(small) || !small {
+		return
+	}
+	x.AgeNames()
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.dropPages()
+}
+
+// room returns how much of a limit applies at present.
+func (x *Index) room(usual int) int {
+	if x.small.Load() {
+		return usual / 4
+	}
+	return usual
+}
 
 // Stats are the figures of an index.
 type Stats struct {
@@ -125,7 +146,7 @@ func (x *Index) dropTerms() {
 func (x *Index) dropPages() {
 	byUse := func(a, b pageID) int { return cmp.Compare(x.pages[a].used, x.pages[b].used) }
 	for _, id := range slices.SortedFunc(maps.Keys(x.pages), byUse) {
-		if x.pageBytes <= pagesBytes*3/4 {
+		if x.pageBytes <= x.room(pagesBytes)*3/4 {
 			break
 		}
 		x.pageBytes -= x.pages[id].bytes

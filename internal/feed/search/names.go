@@ -46,8 +46,8 @@ func (n *names) get(shard int, at log.Cursor) *log.Frame {
 	return n.old[frameID{shard, at}]
 }
 
-// add keeps a frame that was read from the log, if that pays.
-func (n *names) add(shard int, f *log.Frame, e *effect.Effect) {
+// add keeps a frame that was read from the log, if that pays. room is the size of a generation.
+func (n *names) add(shard int, f *log.Frame, e *effect.Effect, room int) {
 	payload := payloadWithoutValues(f, e)
 	cost := int64(nameCost + len(f.Key) + len(payload))
 	gain := int64(len(f.Payload)+len(f.Old)) - 2*cost
@@ -58,7 +58,7 @@ func (n *names) add(shard int, f *log.Frame, e *effect.Effect) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.credit.Store(max(0, min(n.credit.Load()+gain, namesBytes)))
-	if n.youngBytes+cost > namesBytes {
+	if n.youngBytes+cost > int64(room) {
 		n.age()
 	}
 	if n.young == nil {

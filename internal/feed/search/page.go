@@ -139,7 +139,7 @@ func (r *Recorder) Add(f *log.Frame) {
 	if p.bytes > before && x.pages[id] == p {
 		x.pageBytes += p.bytes - before
 	}
-	if x.pageBytes > pagesBytes {
+	if x.pageBytes > x.room(pagesBytes) {
 		x.dropPages()
 	}
 }

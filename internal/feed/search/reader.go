@@ -121,7 +121,7 @@ func (r *Reader) Next() (f *log.Frame, err error) {
 		return nil, err
 	}
 	if r.q.NamesOnly {
-		r.q.x.names.add(r.log.Shard(), f, &r.q.effect)
+		r.q.x.names.add(r.log.Shard(), f, &r.q.effect, r.q.x.room(namesBytes))
 	}
 	r.decoded++
 	r.gap, r.inGroup = r.from.Cursor(), r.options.Groups && !f.GroupLast

@@ -187,3 +187,29 @@ func TestMillionPrefixes(t *testing.T) {
 		t.Errorf("two searches decode %d frames, and one %d", x.Stats().Decoded, first)
 	}
 }
+
+func TestShrink(t *testing.T) {
+	dir, _ := randomLog(t, rand.New(rand.NewPCG(1, 0)), 10)
+	x := NewIndex(dir)
+	recorder, at := x.Recorder(0), log.Cursor{Generation: 1}
+	q := x.Query(filterOf("a"))
+	q.Join()
+	defer q.Leave()
+	record := func(frames int) int {
+		for range frames {
+			at.Offset += 1 << 20 // each on a page of its own
+			recorder.Add(&log.Frame{Cursor: at, Single: true, Key: q.Prefixes[0]})
+		}
+		return x.pageBytes
+	}
+
+	const small = pagesBytes / 4
+	frames := 2 * small / record(1)
+	record(frames)
+	if x.Shrink(true); x.pageBytes > small || record(frames) > small {
+		t.Errorf("a small index has %d bytes of lists", x.pageBytes)
+	}
+	if x.Shrink(false); record(frames) <= small {
+		t.Errorf("a full index has only %d bytes of lists", x.pageBytes)
+	}
+}
