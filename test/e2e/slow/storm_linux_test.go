@@ -1,6 +1,7 @@
 package slow
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -21,7 +22,7 @@ import (
 
 var (
 	seed  = flag.Uint64("slow.seed", 1, "seed of the storm and the power failures")
-	steps = flag.Int("slow.steps", 0, "steps of the storm; default: 12, and 300 in the full tier")
+	steps = flag.Int("slow.steps", 0, "steps of the storm; default: 12, 300 in the full tier, and 30 in tight memory")
 )
 
 // memoryLimitMB is the sizing rule for 23 MB of keys and client buffers.
@@ -33,30 +34,35 @@ func TestStorm(t *testing.T) {
 	tier.Long(t)
 	for _, kind := range []string{"single", "group"} {
 		t.Run(kind, func(t *testing.T) {
-			s := &storm{world: newWorld(t, kind == "group"), rng: rand.New(rand.NewPCG(*seed, 0))}
-			n := *steps
-			if n == 0 {
-				n = map[bool]int{false: 12, true: 300}[tier.InFull(t)]
-			}
-			defer s.calm()
-			for step := 1; step <= n; step++ {
-				s.change()
-				s.othersGoOn()
-				if step%30 == 0 || step == n {
-					s.calm()
-					s.allAreCurrent()
-				}
-			}
-			s.archiveHasAll()
+			s := &storm{world: newWorld(t, kind == "group"), rng: rand.New(rand.NewPCG(*seed, 0)), limitMB: memoryLimitMB}
+			s.run(map[bool]int{false: 12, true: 300}[tier.InFull(t)], func() {})
 		})
 	}
+}
+
+// run takes so many steps, unless the flag names a number. It calls load in each of them, while some
+// parts are slow.
+func (s *storm) run(usual int, load func()) {
+	n := cmp.Or(*steps, usual)
+	defer s.calm()
+	for step := 1; step <= n; step++ {
+		s.change()
+		load()
+		s.othersGoOn()
+		if step%30 == 0 || step == n {
+			s.calm()
+			s.allAreCurrent()
+		}
+	}
+	s.archiveHasAll()
 }
 
 type storm struct {
 	*world
 
-	rng  *rand.Rand
-	slow map[string]func() // by part: what makes it fast again
+	limitMB int
+	rng     *rand.Rand
+	slow    map[string]func() // by part: what makes it fast again
 }
 
 // change takes one step.
@@ -165,13 +171,20 @@ func (s *storm) othersGoOn() {
 	wait.For(s.t, "the near consumers", func() bool { return min(s.seen[0].Load(), s.seen[1].Load()) > before })
 	wait.For(s.t, "the subscriber", func() bool { return s.heard.Load() > before })
 
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.first().Pid()))
+	if mb := s.megabytes(s.first(), "RssAnon"); mb > s.limitMB {
+		s.t.Fatalf("the server takes %d MB", mb)
+	}
+}
+
+// megabytes returns a field of a process's status.
+func (s *storm) megabytes(server *proc.Server, field string) int {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", server.Pid()))
 	must(s.t, err)
 	var kb int
-	_, rest, _ := strings.Cut(string(status), "RssAnon:")
-	if _, err := fmt.Sscan(rest, &kb); err != nil || kb>>10 > memoryLimitMB {
-		s.t.Fatalf("the server takes %d MB: %v", kb>>10, err)
-	}
+	_, rest, _ := strings.Cut(string(status), field+":")
+	_, err = fmt.Sscan(rest, &kb)
+	must(s.t, err)
+	return kb >> 10
 }
 
 func (s *storm) allAreCurrent() {

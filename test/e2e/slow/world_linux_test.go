@@ -44,7 +44,8 @@ type world struct {
 	clients       sync.WaitGroup
 }
 
-func newWorld(t *testing.T, isGroup bool) *world {
+// newWorld starts the servers. All of them get the flags for memory.
+func newWorld(t *testing.T, isGroup bool, memory ...string) *world {
 	w := &world{t: t, links: map[string]*far.Proxy{}, archive: s3.Start(t).URL("kevy")}
 	dir := t.TempDir()
 	if tier.InFull(t) {
@@ -59,6 +60,7 @@ func newWorld(t *testing.T, isGroup bool) *world {
 		"--archive-url", strings.Replace(plain, bucket, w.behindLink("bucket", bucket), 1), "--log-segment-size", "1mb",
 		"--shards", "16",
 	}
+	flags = append(flags, memory...)
 	if isGroup {
 		w.group = group.New(t, group.Options{Flags: flags})
 		w.group.Nodes[0].Dir = dir
@@ -70,7 +72,7 @@ func newWorld(t *testing.T, isGroup bool) *world {
 		w.addr = w.single.Addr
 	}
 	source := strings.Replace(w.behindLink("replica", w.addr), ":", " ", 1)
-	w.replica = proc.ForTest(t, "--shards", "16", "--replicaof", source)
+	w.replica = proc.ForTest(t, append([]string{"--shards", "16", "--replicaof", source}, memory...)...)
 
 	var start wire.Reply
 	wait.NoError(t, "the first keys", func() (err error) {
