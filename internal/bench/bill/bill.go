@@ -24,12 +24,17 @@ type cell struct {
 	flags  []string
 	// follows is the Redis that takes the load, if the cell measures only a replica of it.
 	follows *compare.Peer
+	// container, if not 0, limits a kevy to so many times maxmemory, plus 75 MB.
+	container float64
 }
 
 // what names the layout and the load. The cells that are compared have the same name.
 func (c *cell) what() string {
 	if c.follows != nil {
 		return "follower/" + c.load.name
+	}
+	if c.load.reads != nil {
+		return "tight/" + c.load.name
 	}
 	if c.group {
 		return "group/" + c.load.name
@@ -57,7 +62,7 @@ func cellsOf(peers []compare.Peer) (cells []cell) {
 			}
 		}
 	}
-	return append(cells, followerCells(peers)...)
+	return slices.Concat(cells, followerCells(peers), tightCells(peers))
 }
 
 // followerCells returns the cells in which each kevy, and a Redis, is the replica of that Redis.

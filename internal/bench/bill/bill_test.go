@@ -2,8 +2,10 @@ package bill
 
 import (
 	"encoding/json"
+	"fmt"
 	"math"
 	"math/rand/v2"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -103,5 +105,23 @@ func TestHoursInGigabyte(t *testing.T) {
 	}
 	if got := hoursInGigabyte(before, before, time.Hour); got != 0 {
 		t.Errorf("without compression: got %v hours", got)
+	}
+}
+
+func TestTightCells(t *testing.T) {
+	o := Options{CellOptions: bench.CellOptions{Cells: "^tight/", Rounds: 1, Time: time.Second, Rate: 1}, Keys: 150_000}
+	cells, err := o.choose(testPeers(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, c := range cells {
+		settings := c.memorySettings(&o)
+		limit, _ := strconv.ParseFloat(settings[len(settings)-1], 64) // 0 without a limit
+		got = append(got, fmt.Sprintf("%s %.0f", c.server, limit/megabyte))
+	}
+	const want = "kevy-1.25x 325, kevy-1.5x 375, kevy-2.25x 525, redis-server 0, valkey 0"
+	if all := strings.Join(got, ", "); all != want {
+		t.Errorf("got %s, want %s", all, want)
 	}
 }

@@ -2,7 +2,8 @@
 // background: snapshots, rewrites of the log, and kevy's compression of its history.
 //
 // A cell is one load (loads.go) on one server, or on a primary with two replicas. kevy's three are
-// a replica group. A follower's cell counts only one replica of a Redis.
+// a replica group. A follower's cell counts only one replica of a Redis. A tight cell has a cache
+// under heavy writes, and gives kevy a memory limit (tight.go).
 //
 // A run of a cell has these steps (run.go):
 //

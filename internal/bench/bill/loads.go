@@ -20,6 +20,8 @@ type load struct {
 	segmentsMB int
 	// fill is sent once for each key, and steady at a fixed rate. Both are nil for an idle server.
 	fill, steady bench.Generator
+	// reads, if set, is sent beside steady, on other connections.
+	reads bench.Generator
 }
 
 // At the default of 150,000 keys, the cache has 100mb, and room for a third of its keys.

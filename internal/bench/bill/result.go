@@ -23,11 +23,18 @@ type Row struct {
 	Restart      float64 `json:"restart_s,omitempty"` // after a kill
 	HistoryHours float64 `json:"history_hours_per_gb,omitempty"`
 	Behind       float64 `json:"behind_ms,omitempty"` // how long after the load a follower had all of it
+
+	// The tight cache has its writes in P99 and P999, and its reads here.
+	ReadP999 float64 `json:"read_p999_ms,omitempty"`
+	Waited   float64 `json:"memory_wait_ms,omitempty"` // in which writes have waited for memory
 }
 
 // measured returns the figures that a run measures.
 func (r *Row) measured() []*float64 {
-	return []*float64{&r.CPU, &r.BusiestCPU, &r.Peak, &r.Written, &r.P99, &r.P999, &r.Restart, &r.HistoryHours, &r.Behind}
+	return []*float64{
+		&r.CPU, &r.BusiestCPU, &r.Peak, &r.Written, &r.P99, &r.P999, &r.Restart, &r.HistoryHours, &r.Behind,
+		&r.ReadP999, &r.Waited,
+	}
 }
 
 // Result has a row of medians for each cell.
@@ -56,7 +63,7 @@ func resultOf(cells []cell, runs [][]Row) (result Result) {
 func (r Result) Table() *bench.Table {
 	t := &bench.Table{Head: []string{
 		"load", "server", "CPU x", "CPU %", "busiest %", "peak MB", "written MB/s", "p99 ms", "p99.9 ms", "restart s",
-		"history h/GB", "behind ms",
+		"history h/GB", "behind ms", "reads p99.9 ms", "memory wait ms",
 	}}
 	for _, row := range r {
 		t.AddFigures(row.What, row.Server, row.CPURatio, row.measured())

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strconv"
 	"strings"
 	"time"
 
@@ -103,9 +102,7 @@ func (c *cell) fill(ctx context.Context, t *bench.Team, o *Options) error {
 		return err
 	}
 	if c.load.memory > 0 {
-		limit := strconv.Itoa(max(leastMemory, int(c.load.memory*float64(o.Keys))))
-		_, err := bench.Ask(t.Primary().Addr, "CONFIG", "SET", "maxmemory", limit, "maxmemory-policy", "allkeys-lru")
-		if err != nil {
+		if _, err := bench.Ask(t.Primary().Addr, c.memorySettings(o)...); err != nil {
 			return err
 		}
 	}
@@ -153,11 +150,13 @@ func (c *cell) send(ctx context.Context, t *bench.Team, o *Options) (row Row, er
 		}
 	}
 
-	// A count, unlike a time, makes a server that falls behind do all the work too.
-	r, err := bench.Load(ctx, t.Primary(), bench.LoadOptions{
-		Generate: c.load.steady, Keys: c.keys(o), Count: max(1, uint64(o.Rate*o.Time.Seconds())), Rate: o.Rate,
-		Clients: clients, Pipeline: pipeline, Seed: 2,
-	})
+	if c.load.reads != nil {
+		if row, err = c.sendApart(ctx, t.Primary(), o); err != nil {
+			return row, err
+		}
+		return row, settle(ctx, t)
+	}
+	r, err := bench.Load(ctx, t.Primary(), c.loadOptions(c.load.steady, o.Rate, o))
 	if err != nil {
 		return row, err
 	}
@@ -168,6 +167,15 @@ func (c *cell) send(ctx context.Context, t *bench.Team, o *Options) (row Row, er
 		row.Behind = time.Since(ended).Seconds() * 1e3
 	}
 	return row, errors.Join(err, settle(ctx, t))
+}
+
+// loadOptions returns the options that send commands at a rate. A count, unlike a time, makes a
+// server that falls behind do all the work too.
+func (c *cell) loadOptions(commands bench.Generator, rate float64, o *Options) bench.LoadOptions {
+	return bench.LoadOptions{
+		Generate: commands, Keys: c.keys(o), Count: max(1, uint64(rate*o.Time.Seconds())), Rate: rate,
+		Clients: clients, Pipeline: pipeline, Seed: 2,
+	}
 }
 
 // restart kills a server, and returns the seconds until it answers again with all of its keys.
