@@ -10,8 +10,11 @@ import (
 // nothing, and its client is gone anyway.
 func queueOf(fd int) socketQueue {
 	bytes, err := unix.IoctlGetInt(fd, unix.SIOCOUTQ)
-	if err != nil || bytes == 0 {
+	if err != nil {
 		return socketQueue{}
+	}
+	if bytes == 0 { // the client has taken everything, and waits for the server
+		return socketQueue{timed: true}
 	}
 	q := socketQueue{bytes: int64(bytes)}
 	if info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO); err == nil {

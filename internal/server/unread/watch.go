@@ -101,6 +101,7 @@ type backlog struct {
 	bytes  int64
 	idle   time.Duration // since the client has last taken any, up to stoppedAfter
 	grows  bool
+	begins bool // the last check has found no backlog
 }
 
 // weight orders the clients. Among those that have stopped reading, only the size counts.
@@ -144,6 +145,10 @@ func (w *Watch) check() {
 	keep := max(held+m.Spare+coming-m.Limit/32, alwaysAllowed(m.Limit))
 	slices.SortFunc(backlogs, func(a, b backlog) int { return cmp.Compare(b.weight(), a.weight()) })
 	for _, b := range backlogs {
+		// One large reply does not show that its client falls behind. Many of them can't wait for proof.
+		if b.begins && held-b.bytes <= alwaysAllowed(m.Limit) {
+			b.grows = false
+		}
 		if c := b.client; held > keep && b.mayGo(critical) && !c.Evicted() && c.Conn.Evictable() {
 			c.evicted.Store(true)
 			c.Conn.Evict(b.bytes)
@@ -166,7 +171,8 @@ func (w *Watch) measure() (backlogs []backlog, sockets int64) {
 		}
 		bytes := q.bytes + c.queued.Load()
 		if sockets += q.bytes; bytes >= step {
-			backlogs = append(backlogs, backlog{c, bytes, min(max(q.idle, 0), stoppedAfter), bytes > c.before})
+			idle := min(max(q.idle, 0), stoppedAfter)
+			backlogs = append(backlogs, backlog{c, bytes, idle, bytes > c.before, c.before < step})
 		} else {
 			w.unlist(c, now)
 		}

@@ -93,6 +93,28 @@ func TestLittleIsAlwaysAllowed(t *testing.T) {
 	}
 }
 
+func TestLargeReplyToAClientThatReads(t *testing.T) {
+	for name, tc := range map[string]struct {
+		clients int
+		then    int64 // what each has left at the second check
+		stay    int
+	}{
+		"it catches up": {1, 19 * mb, 1}, "it falls behind": {1, 21 * mb, 0}, "many at once": {10, 19 * mb, 1},
+	} {
+		w := newWorld(-100 * mb)
+		for range tc.clients {
+			w.add(20*mb, 0)
+		}
+		w.check()
+		for _, p := range w.peers {
+			p.socket.bytes = tc.then
+		}
+		if w.check(); tc.clients-len(w.evicted()) != tc.stay {
+			t.Errorf("%s: clients %v are disconnected", name, w.evicted())
+		}
+	}
+}
+
 // In a burst, no client has had the time to show that it has stopped. No periodic check runs.
 func TestBurst(t *testing.T) {
 	w := newWorld(100 * mb)
