@@ -36,6 +36,8 @@ type RedisReplica struct {
 	cancel context.CancelFunc // ends Serve; may be called by any goroutine
 	done   chan struct{}      // closed when Serve has returned
 
+	stalled func() time.Duration // see Serve
+
 	shards []outbound
 	first  int // shard to begin with next time
 	buf    []byte
@@ -113,9 +115,11 @@ func (p *Primary) NewRedisReplica(o RedisReplicaOptions) *RedisReplica {
 func (r *RedisReplica) Link() *Link { return r.link }
 
 // Serve serves the replica until ctx ends or something fails. It returns nil if the replica wanted
-// only the copy.
-func (r *RedisReplica) Serve(ctx context.Context) error {
+// only the copy. stalled returns for how long the connection has taken nothing. The pacer calls it
+// during the copy, so it may be nil if no pacer runs.
+func (r *RedisReplica) Serve(ctx context.Context, stalled func() time.Duration) error {
 	defer close(r.done)
+	r.stalled = stalled
 	ctx, r.cancel = context.WithCancel(ctx)
 	defer r.cancel()
 	defer r.close()
@@ -267,10 +271,10 @@ func (r *RedisReplica) sendCopy(views *engine.Views) error {
 		What: "copy for " + r.link.addr, Keys: views.Keys(), Client: r.link.addr, Disconnect: r.o.Disconnect,
 	})
 	defer file.Pace.End()
-	send := func(b []byte) error { return file.Pace.Send(func() error { return r.o.Send(b) }) }
+	send := func(b []byte) error { return file.Pace.Send(func() error { return r.o.Send(b) }, r.stalled) }
 
 	if !r.o.Sync {
-		if err := r.o.Send(fmt.Appendf(nil, "+FULLRESYNC %s 0\r\n", r.o.ID)); err != nil {
+		if err := send(fmt.Appendf(nil, "+FULLRESYNC %s 0\r\n", r.o.ID)); err != nil {
 			return err
 		}
 	}
@@ -289,7 +293,7 @@ func (r *RedisReplica) sendCopy(views *engine.Views) error {
 		mark, head = "", fmt.Appendf(nil, "$%d\r\n", n.bytes)
 	}
 
-	if err := r.o.Send(head); err != nil {
+	if err := send(head); err != nil {
 		return err
 	}
 	if err := write(redisSender(send)); err != nil {

@@ -174,7 +174,7 @@ func (x *stockSource) serve(id, port, replid string, offset int64) *stockPeer {
 		},
 	})
 	x.t.Cleanup(p.end)
-	go func() { p.err <- p.Serve(ctx) }()
+	go func() { p.err <- p.Serve(ctx, nil) }()
 	return p
 }
 

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
@@ -117,6 +118,17 @@ func TestStalledCopyIsDisconnected(t *testing.T) {
 	wait.Match(t, "the copy", `omem=[1-9]\d{6}`, func() string { return writer.do("CLIENT LIST") })
 	writer.rewrite(100)
 	wait.Match(t, "the disconnect", "^0$", func() string { return writer.field("replication", "connected_slaves") })
+}
+
+func TestSocketStalled(t *testing.T) {
+	s := start(t, testOptions{})
+	c := s.client()
+	c.want("SETRANGE large 16000000 x", ":16000001")
+	fd := s.clients.all()[0].conn.FD()
+	c.send("GET large")
+	wait.For(t, "a stall", func() bool { return socketStalled(fd) >= 50*time.Millisecond })
+	c.read()
+	wait.For(t, "its end", func() bool { return socketStalled(fd) == 0 })
 }
 
 func TestReplicaPausesForItsSnapshot(t *testing.T) {

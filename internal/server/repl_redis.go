@@ -119,7 +119,7 @@ func (s *session) serveRedisReplica(o replica.RedisReplicaOptions) {
 	srv.log.Info("replication: a Redis replica connects", "replica", addr, "stream", o.Replid, "offset", o.Offset+1,
 		"copy only", o.CopyOnly)
 	srv.jobs.Go(func() {
-		err := k.Serve(ctx)
+		err := k.Serve(ctx, func() time.Duration { return socketStalled(s.conn.FD()) })
 		if err == nil {
 			s.conn.Post(s.conn.CloseAfterReply)
 			return

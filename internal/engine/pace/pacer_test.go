@@ -174,26 +174,27 @@ func TestRefillAfterAFlush(t *testing.T) {
 
 func TestClientThatStopsReading(t *testing.T) {
 	for name, tc := range map[string]struct {
-		stalled      time.Duration
+		sends, idle  time.Duration
 		written      int64
 		waits, drops bool
 	}{
-		"it reads":                    {0, 60 * mb, true, false},
-		"it may have stopped":         {doubtfulAfter, 60 * mb, false, false},
-		"the same, and nothing spare": {doubtfulAfter, 100 * mb, false, true},
-		"it has stopped":              {stalledAfter, 60 * mb, false, true},
-		"it does no harm":             {time.Hour, 10 * mb, false, false},
+		"it reads":                    {0, time.Hour, 60 * mb, true, false},
+		"it reads over a slow link":   {time.Hour, 0, 100 * mb, true, false},
+		"it may have stopped":         {doubtfulAfter, time.Hour, 60 * mb, false, false},
+		"the same, and nothing spare": {doubtfulAfter, time.Hour, 100 * mb, false, true},
+		"it has stopped":              {stalledAfter, time.Hour, 60 * mb, false, true},
+		"it does no harm":             {time.Hour, time.Hour, 10 * mb, false, false},
 	} {
 		m, drops := newModel(2, 375*mb), 0
 		r := m.Begin(Job{Keys: 100, Client: "the-client", Disconnect: func() { drops++ }})
 		m.step(0)
 		m.write(r, tc.written, true)
 		_ = r.Send(func() error {
-			m.now = *r.blocked.Load()
-			m.step(tc.stalled)
+			m.now = r.blocked.Load().since
+			m.step(tc.sends)
 			m.step(0)
 			return nil
-		})
+		}, func() time.Duration { return tc.idle })
 		if m.holds != tc.waits || (drops == 1) != tc.drops || strings.Contains(m.log.String(), "the-client") != tc.drops {
 			t.Errorf("%s: writes wait: %t, %d disconnects, log: %s", name, m.holds, drops, &m.log)
 		}

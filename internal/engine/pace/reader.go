@@ -25,10 +25,16 @@ type Reader struct {
 
 	done, total      atomic.Int64 // keys
 	released         atomic.Int64 // the shards before this one have no view any more
-	blocked          atomic.Pointer[time.Time]
+	blocked          atomic.Pointer[sending]
 	hurried, givenUp atomic.Bool
 
 	account account // belongs to Pacer.Run
+}
+
+// sending is a call of Reader.Send that has not returned.
+type sending struct {
+	since time.Time
+	idle  func() time.Duration
 }
 
 // Begin announces views that have just been opened. The caller must call End when it closes them.
@@ -85,10 +91,11 @@ func (r *Reader) Release(shard int) {
 	}
 }
 
-// Send calls a function that waits until the job's client has taken some bytes.
-func (r *Reader) Send(send func() error) error {
+// Send calls a function that waits until the job's client has taken some bytes. That can last for
+// seconds on a slow link. So the pacer asks idle for how long the client has really taken nothing.
+func (r *Reader) Send(send func() error, idle func() time.Duration) error {
 	if r != nil {
-		r.blocked.Store(new(time.Now()))
+		r.blocked.Store(&sending{time.Now(), idle})
 		defer r.blocked.Store(nil)
 	}
 	return send()
@@ -102,8 +109,8 @@ func (r *Reader) GivenUp() bool { return r != nil && r.givenUp.Load() }
 
 // stalled returns for how long the job's client has taken nothing.
 func (r *Reader) stalled(now time.Time) time.Duration {
-	if since := r.blocked.Load(); since != nil {
-		return now.Sub(*since)
+	if s := r.blocked.Load(); s != nil {
+		return min(now.Sub(s.since), s.idle())
 	}
 	return 0
 }
