@@ -18,8 +18,8 @@ func (srv *Server) paceWrites() {
 	}})
 }
 
-// fitCaches shrinks the caches for readers of the log while memory is short, until the server stops.
-// They take up to 60 MB, which is half of what the sizing rule leaves a server of 200 MB.
+// fitCaches shrinks the caches for readers of the log while memory is short, until the server
+// stops. They take up to 60 MB, which is half of what the sizing rule leaves a server of 200 MB.
 func (srv *Server) fitCaches() {
 	for small := false; ; {
 		select {

@@ -69,7 +69,8 @@ func TestWritesWaitForASnapshot(t *testing.T) {
 	reader.want("MSET"+all.String(), "+OK")
 	wait.For(t, "the end of the credit", func() bool { return s.gate.Load()&gateViews != 0 })
 
-	plain, script, transaction, leaver := s.client(), s.client(), s.client(), s.client()
+	plain, script := s.client(), s.client()
+	transaction, leaver := s.client(), s.client()
 	plain.send("INCR n")
 	script.send("EVAL return(redis.call('INCR','m')) 0")
 	transaction.want("MULTI", "+OK")
