@@ -27,9 +27,11 @@ func (s *System) belowCeiling(margin func(limit int64) int64) Reading {
 		}
 	}
 
-	// MemAvailable leaves out caches that the kernel can still shrink, such as that of ZFS.
+	// MemAvailable leaves out caches that the kernel can still shrink, such as that of ZFS. It is the
+	// better figure only in an LXC container, which sees the page tables and huge pages of its host.
 	own, machine := s.anonymous(), s.table("proc", "meminfo")
 	taken := machine["AnonPages:"] + machine["Shmem:"] + machine["PageTables:"] + machine["Hugetlb:"]
+	taken = min(taken, machine["MemTotal:"]-machine["MemAvailable:"])
 	within(machine["MemTotal:"]<<10, (taken-machine["SwapFree:"])<<10)
 
 	// In version 2 each group may limit its swap, and 0 allows none.

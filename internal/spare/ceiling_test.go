@@ -57,6 +57,16 @@ func TestCeiling(t *testing.T) {
 	}
 }
 
+// TestCeilingInLXC has the meminfo of LXCFS, whose page tables and huge pages are the host's.
+func TestCeilingInLXC(t *testing.T) {
+	files := fstest.MapFS{"proc/meminfo": {Data: []byte("MemTotal: 1024000 kB\nMemAvailable: 921600 kB\n" +
+		"AnonPages: 92160 kB\nPageTables: 512000 kB\nHugetlb: 8192000 kB\n")}}
+	want := Reading{1000 << 20, 900<<20 - lastMargin}
+	if got := NewSystem(files, func() int64 { return 0 }).Ceiling(); got != want {
+		t.Errorf("%+v, want %+v", got, want)
+	}
+}
+
 // TestToolSeesServer has a container without memory.stat, and three other processes of 200 MB.
 // Only one of them is this program in this control group.
 func TestToolSeesServer(t *testing.T) {
