@@ -108,6 +108,7 @@ func TestToolsRefuseInTime(t *testing.T) {
 	refused(`the key "k`, runWithin(t, 900, verifyCommand(), dir))
 	refused(`the key "k`, runWithin(t, 900, diffCommand(), dir+"@empty", "latest", "--prefix", "k"))
 	refused("this command", runWithin(t, 250<<10, restoreCommand(), "--from", dir, "--to", to))
+	refused("this command", runWithin(t, 250<<10, restoreCommand(), "--from", dir, "--from-log", "--to", to))
 	if _, err := os.Stat(to); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("the target of the refused restore: %v", err)
 	}

@@ -2,6 +2,7 @@ package history
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -90,21 +91,8 @@ func (e *setError) Unwrap() error { return e.err }
 
 // BuildFrom opens a directory and builds a point of it. A directory in use may remove files that
 // are just being read. Then BuildFrom tries again.
-func BuildFrom(src Source, p Point, prefix []byte, m *Meter) (b *Built, err error) {
-	for range 4 {
-		if b, err = buildFrom(src, p, prefix, m); !errors.Is(err, fs.ErrNotExist) {
-			break
-		}
-	}
-	return b, err
-}
-
-func buildFrom(src Source, p Point, prefix []byte, m *Meter) (b *Built, err error) {
-	err = Read(src, NeedState(p), func(h *History) error {
-		b, err = h.Build(p, prefix, m)
-		return err
-	})
-	return b, err
+func BuildFrom(src Source, p Point, prefix []byte, m *Meter) (*Built, error) {
+	return (&Fixed{Source: src, Point: p}).Build(context.Background(), nil, prefix, m)
 }
 
 // Libraries returns the libraries of functions.
@@ -216,7 +204,9 @@ func (h *History) executeOnly(pl *Plan, prefix []byte, keep func(key []byte) boo
 
 		// Then the frames after the base. A query skips more, but does not see where groups end.
 		if pl.usual != nil {
-			f.apply = func(e *effect.Effect) error { return foldReusing(ks, e, f.timeMS, &reused[i]) }
+			f.apply = func(e *effect.Effect) error {
+				return h.foldCounted(ks, e, func() error { return foldReusing(ks, e, f.timeMS, &reused[i]) })
+			}
 		}
 		if pl.mayCut || len(prefix) == 0 {
 			regions[i], err = h.foldFrames(i, &pl.Shards[i], &f)
