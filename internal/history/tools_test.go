@@ -283,6 +283,36 @@ func TestSetDroppedMeanwhile(t *testing.T) {
 	p.s.Close()
 }
 
+// TestVerifyOutrunByTheStore lets the store remove each set that is about to be loaded. That is no
+// damage, and proves nothing either.
+func TestVerifyOutrunByTheStore(t *testing.T) {
+	p := live(t, 111, 100)
+	defer p.s.Close()
+	p.s.E.Snapshots().SetPolicy(upkeep.Policy{Keep: 1})
+	d, removals := &dropping{FS: p.fs}, 0
+	d.then = func() {
+		if removals--; removals < 0 {
+			return
+		}
+		p.s.Do("FLUSHALL")
+		if err := p.s.E.Snapshots().Save(); err != nil {
+			t.Error(err)
+		}
+		d.name, d.opens = snapshot.ShardPath(snapshot.Dir(gate.Dir, p.s.E.Snapshots().Status().LastID), 0), 0
+	}
+	for _, times := range []int{2, 3} {
+		removals = 1 + times
+		d.then() // takes the set that Verify finds first
+		v, err := history.Verify(history.Source{FS: d, Dir: gate.Dir}, history.VerifyOptions{})
+		if times == 2 && (err != nil || len(v.Damage) > 0 || len(v.Sets) == 0) {
+			t.Errorf("the third try: %v, %+v", err, v)
+		}
+		if times == 3 && (err == nil || !strings.Contains(err.Error(), "faster than they can be checked")) {
+			t.Errorf("after three tries: %v, %+v", err, v)
+		}
+	}
+}
+
 // TestKnownDigest: a set that a tool has written has its digest on record. A dry run shows the
 // digest, and verify compares it.
 func TestKnownDigest(t *testing.T) {

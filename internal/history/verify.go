@@ -29,6 +29,7 @@ type Verified struct {
 	Doubtful bool `json:"doubtful,omitempty"`
 
 	vanished bool // a file was missing: a directory in use may have removed it
+	outrun   bool // see History.foundWhileReading
 }
 
 // SetSum is a snapshot set that was loaded.
@@ -62,10 +63,14 @@ type VerifyOptions struct {
 
 // Verify reads a whole directory: every header, link, frame and snapshot. Damage is in the result.
 // An error means that the directory could not be read at all. A directory in use may remove files
-// that are just being read. Then Verify reads it again.
+// that are just being read. Then Verify reads it again, and fails if that happens three times.
 func Verify(src Source, o VerifyOptions) (*Verified, error) {
 	for try := 0; ; try++ {
 		v, err := verify(src, o)
+		if err == nil && try == 2 && v.outrun && len(v.Damage) == 0 {
+			return nil, fmt.Errorf("the server removes files of %s faster than they can be checked. No damage was found "+
+				"in the others. Verify a backup or the archive instead, or try again when there are fewer writes", src.Dir)
+		}
 		if err != nil || !v.vanished || try == 2 {
 			return v, err
 		}
@@ -151,6 +156,17 @@ func (v *Verified) found(shard int, err error) {
 	}
 }
 
+// foundWhileReading is found for an error about a file that was there when the directory was
+// opened. If the file is gone now, the server's retention has removed it, which is no damage.
+func (h *History) foundWhileReading(v *Verified, shard int, err error) {
+	if isArchive := h.failures.outage != nil; isArchive || !errors.Is(err, fs.ErrNotExist) {
+		v.found(shard, err)
+		return
+	}
+	v.vanished, v.outrun = true, true
+	v.Notes = append(v.Notes, fmt.Sprintf("not checked, because a file was removed meanwhile: %v", err))
+}
+
 // verifyLogs reads every segment of every shard.
 func (h *History) verifyLogs(v *Verified, m *Meter) {
 	var total uint64
@@ -180,8 +196,11 @@ func (h *History) verifyLogs(v *Verified, m *Meter) {
 
 	for i, r := range results {
 		rec := h.rec.Shards[i]
-		for _, err := range slices.Concat(rec.Damage, r.errs) {
+		for _, err := range rec.Damage {
 			v.found(i, err)
+		}
+		for _, err := range r.errs {
+			h.foundWhileReading(v, i, err)
 		}
 		if tail := h.uncleanTail(i); tail != "" {
 			v.Notes = append(v.Notes, fmt.Sprintf("shard %d: %s", i, tail))
@@ -202,6 +221,7 @@ func (h *History) verifySegment(shard int, s *log.SegmentInfo, open bool, m *Met
 	if open {
 		o = log.ReaderOptions{Limit: log.LimitWritten}
 	}
+	o.Once = true // the cache and its garbage would take all of a tool's 64 MB
 	r, err := h.dir.Log(shard).NewReader(s.Start, o)
 	if err != nil {
 		return 0, err
@@ -254,7 +274,7 @@ func (h *History) verifySets(v *Verified, m *Meter) error {
 			return err
 		}
 		if err != nil {
-			v.found(-1, err)
+			h.foundWhileReading(v, -1, err)
 			continue
 		}
 		v.Sets = append(v.Sets, s)
@@ -338,7 +358,7 @@ func (h *History) verifyDeep(v *Verified, m *Meter) error {
 			return err
 		}
 		if err != nil {
-			v.found(-1, fmt.Errorf("snapshot set %s, from %s: %w", s.ID, from.name(), err))
+			h.foundWhileReading(v, -1, fmt.Errorf("snapshot set %s, from %s: %w", s.ID, from.name(), err))
 			continue
 		}
 
