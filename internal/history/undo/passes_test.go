@@ -7,10 +7,17 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/engine/retention"
+	"github.com/kevydb/kevy/internal/engine/upkeep"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/state"
 )
 
@@ -134,4 +141,50 @@ func compareInPasses(ample, tight *randomStore, q Request) bool {
 		t.Fatalf("%s: the keys are\n%swant\n%s", q.conditions(), got, want)
 	}
 	return true
+}
+
+// TestPassesHoldTheirHistory: the undo's own writes would push the accident out of a small history.
+// The accident is smaller than the keys, so the history has it however late the sets are taken.
+func TestPassesHoldTheirHistory(t *testing.T) {
+	tier.Long(t)
+	s := &randomStore{Rand: rand.New(rand.NewPCG(1, 1)), t: t}
+	s.nowMS.Store(randomStartMS)
+	var err error
+	s.engine, _, err = engine.Open(engine.Options{
+		Databases: 2, Now: s.nowMS.Load, Snapshots: &upkeep.Policy{History: time.Hour, HistoryBytes: 16 << 20},
+		Log: log.Options{
+			FS: vfs.NewMem(), Dir: "memory", Shards: 2, HashSeed: 1, Ephemeral: true,
+			SegmentBytes: retention.RecentBytes, Window: retention.RecentBytes,
+		},
+	})
+	s.must(err)
+	t.Cleanup(func() { s.must(s.engine.Close(true)) })
+	fill := func(keys int, seed byte) {
+		s.Rand = rand.New(rand.NewPCG(1, 1)) // a key is in the same database each time
+		value, random := make([]byte, 1000), rand.NewChaCha8([32]byte{seed})
+		for i := range keys {
+			random.Read(value)
+			args := [][]byte{[]byte("SET"), fmt.Append(nil, "k:", i), value}
+			s.write(engine.Queued{Cmd: command.Lookup(args[0]), Args: args})
+		}
+	}
+	fill(8000, 1)
+	want := s.keys()
+	q := Request{DB: history.AllDatabases, Since: new(history.AtTime(s.nowMS.Add(2) - 1))}
+	fill(7000, 2)
+
+	// The refusal counts the history that the undo adds, and says how much memory is lacking.
+	const little, enough = 4, 15
+	s.memory = spare.Fixed(little << 20)
+	refusal := s.outcome(q)
+	_, advice, _ := strings.Cut(refusal, "Nothing was changed. Raise the limit by ")
+	var more int
+	if _, err := fmt.Sscan(advice, &more); err != nil || little+more < enough {
+		t.Fatal(refusal)
+	}
+
+	s.memory, s.divided = spare.Fixed(enough<<20), false
+	if result := s.outcome(q); s.keys() != want || !s.divided {
+		t.Errorf("the keys are not back, or it took no passes (%t): %s", s.divided, result)
+	}
 }

@@ -2,7 +2,6 @@ package undos
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"strconv"
 	"strings"
 	"testing"
@@ -153,48 +152,4 @@ func TestPassesAfterAMove(t *testing.T) {
 	}
 	d.nodes = []*group.Node{second}
 	d.finish()
-}
-
-// TestPassesHoldTheirHistory: the undo's own writes would push the accident out of a small history.
-func TestPassesHoldTheirHistory(t *testing.T) {
-	tier.Long(t)
-	const keys = 8000
-	s := proc.ForTest(t, "--in-memory", "yes", "--history-max-size", "20mb", "--shards", "2")
-	c := wire.DialT(t, s.Addr).For(t)
-	c.Conn.Timeout = 5 * time.Minute
-	fill := func(seed uint64) {
-		value, random := make([]byte, 1000), rand.NewChaCha8([32]byte{byte(seed)})
-		var commands [][][]byte
-		for i := range keys {
-			random.Read(value)
-			commands = append(commands, wire.Bytes("SET", fmt.Sprint("k:", i), string(value)))
-		}
-		if _, err := c.Conn.Pipeline(commands); err != nil {
-			t.Fatal(err)
-		}
-		time.Sleep(2 * time.Millisecond) // a point has all of its millisecond
-	}
-	fill(1)
-	digest, since := c.Line("PREFIX.DIGEST k:"), time.Now().UnixMilli()
-	time.Sleep(2 * time.Millisecond)
-	fill(2)
-
-	// Each refusal says how much memory is lacking, until there is just enough for passes.
-	undo := []string{"PAST.UNDO", "SINCE", fmt.Sprint(since)}
-	for limit := 1; ; {
-		c.Linef("CONFIG SET memory-limit %dmb", limit)
-		_, err := c.Conn.Must(undo...)
-		if err == nil {
-			break
-		}
-		_, advice, _ := strings.Cut(err.Error(), "Nothing was changed. Raise the limit by ")
-		var more int
-		if _, bad := fmt.Sscan(advice, &more); bad != nil {
-			t.Fatal(err)
-		}
-		limit += more
-	}
-	if got := c.Line("PREFIX.DIGEST k:"); got != digest {
-		t.Errorf("the digest is %s, want %s", got, digest)
-	}
 }
