@@ -107,12 +107,31 @@ func (d *diffRun) compare(ctx context.Context, keys *pass.Range) error {
 		}
 	}
 
+	if keys != nil && o.format == "resp" {
+		if err := d.expectCommands(ctx, built); err != nil {
+			return err
+		}
+	}
+
 	// From here on the pass takes no more memory, and so is not repeated.
 	if keys == nil {
 		return d.print(func(emit recordFunc) error { return d.out.render(built[1], changes, emit) })
 	}
 	defer d.collected.EndRun()
 	return d.out.render(built[1], changes, d.collected.Add)
+}
+
+// expectCommands returns an error unless the commands of a pass fit beside its keys. They are about
+// as large as those, and are collected in TMPDIR, which is a tmpfs in many containers.
+func (d *diffRun) expectCommands(ctx context.Context, built [2]*history.Built) error {
+	var largest history.Difference
+	var bytes int64
+	for change := range history.Differences(d.o.db, built[0], built[1], []byte(d.o.prefix)) {
+		if bytes += int64(change.New); change.New > largest.New {
+			largest = change
+		}
+	}
+	return spare.Of(ctx).Expect(largest.Key, bytes)
 }
 
 // print prints the result. How the points were understood goes to the standard error, because the

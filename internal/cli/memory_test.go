@@ -50,6 +50,7 @@ func storeOfManyKeys(t *testing.T) string {
 		s.Do(fmt.Sprintf("SET k%d %s", i, strings.Repeat("v", 1000)))
 		s.Do(fmt.Sprintf("HSET h%d f 1", i%20))
 	}
+	s.Do("APPEND k299 " + strings.Repeat("v", 20_000))
 	if err := e.Snapshots().Save(); err != nil {
 		t.Fatal(err)
 	}
@@ -115,5 +116,16 @@ func TestToolsRefuseInTime(t *testing.T) {
 	got := runWithin(t, 1<<20, restoreCommand(), "--from", dir, "--to", to)
 	if !strings.HasPrefix(got, "exit code 0") {
 		t.Error(got)
+	}
+}
+
+// TestCommandsCountAsMemory has room for a large key, but not for its command in a tmpfs too.
+func TestCommandsCountAsMemory(t *testing.T) {
+	from := storeOfManyKeys(t) + "@empty"
+	for format, want := range map[string]string{"text": "10 added", "resp": `the key "k299" needs more memory`} {
+		got := runWithin(t, 34<<10, diffCommand(), from, "latest", "--prefix", "k29", "--db", "0", "--format", format)
+		if !strings.Contains(got, want) {
+			t.Errorf("%s: %.300s", format, got)
+		}
 	}
 }
