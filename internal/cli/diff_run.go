@@ -29,16 +29,11 @@ type diffRun struct {
 
 // diff runs kevy diff.
 func (t *tool) diff(o *diffOptions) int {
-	d := &diffRun{tool: t, o: o, endWatch: sync.OnceFunc(t.watch()), out: newChangePrinter(o.format, t.json)}
-	defer d.close()
-	err := t.accountForPasses().Run(context.Background(), spare.Restore, func(ctx context.Context) error {
-		return pass.AsNeeded(ctx, d.compare)
+	var d *diffRun
+	err := t.inPasses(func(memory *spare.Account) error {
+		d = &diffRun{tool: t, o: o, endWatch: sync.OnceFunc(t.watch()), out: newChangePrinter(o.format, t.json)}
+		return d.run(memory)
 	})
-	if err == nil && !d.out.printed {
-		err = d.print(d.collected.Each)
-	}
-	d.endWatch()
-
 	switch {
 	case err != nil:
 		return t.fail(adviseOnMemory(err))
@@ -46,6 +41,19 @@ func (t *tool) diff(o *diffOptions) int {
 		return exitFound
 	}
 	return exitOK
+}
+
+// run compares and prints. If memory is short, it has printed no change.
+func (d *diffRun) run(memory *spare.Account) error {
+	defer d.close()
+	defer d.endWatch()
+	err := memory.Run(context.Background(), spare.Restore, func(ctx context.Context) error {
+		return pass.AsNeeded(ctx, d.compare)
+	})
+	if err != nil || d.out.printed {
+		return err
+	}
+	return d.print(d.collected.Each)
 }
 
 func (d *diffRun) close() {

@@ -14,10 +14,22 @@ import (
 // the same environment.
 const memoryLimitVariable = "KEVY_MEMORY_LIMIT"
 
-// accountForPasses returns the account of a tool that can divide its work.
-func (t *tool) accountForPasses() *spare.Account {
-	return cmp.Or(t.memory, spare.New(t.system().ReadForPasses))
+// inPasses runs a job that can divide its work. One key can't be divided. So if the job is refused,
+// and swap or the memory above memory.high gives it more room, it runs again with that.
+func (t *tool) inPasses(job func(*spare.Account) error) error {
+	if t.memory != nil {
+		return job(t.memory)
+	}
+	system := t.system()
+	err := job(spare.New(system.ReadForPasses))
+	if pass.Shortage(err) != nil && system.Shared().Spare > system.ReadForPasses().Spare+leastGain {
+		return job(spare.New(system.Shared))
+	}
+	return err
 }
+
+// leastGain is more than two readings of the same limit differ.
+const leastGain = 8 << 20
 
 // accountForRestore returns the account of a restore. A restore can't be divided, so it may also
 // use swap.

@@ -20,12 +20,15 @@ import (
 	"github.com/kevydb/kevy/state"
 )
 
-// runWithin runs a tool with so many bytes of memory, and returns its exit code and its output.
+// runWithin runs a tool with so many bytes of memory, or with 0 with that of the system. It returns
+// the exit code and the output.
 func runWithin(t *testing.T, room int64, c *command, args ...string) string {
 	t.Helper()
 	var out strings.Builder
 	tool, check, run := c.newTool(streams{stdout: &out, stderr: &out})
-	tool.memory = spare.Fixed(room)
+	if room > 0 {
+		tool.memory = spare.Fixed(room)
+	}
 	if err := errors.Join(tool.parseFlags(args), check()); err != nil {
 		t.Fatal(err)
 	}

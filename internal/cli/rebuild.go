@@ -49,7 +49,7 @@ func (t *tool) rebuiltArchive(o *restoreOptions) (*archive.Rebuilt, error) {
 		return nil, err
 	}
 	defer lost.Close()
-	src := history.Source{FS: lost, Dir: dir, Outage: lost.Outage, Memory: t.accountForPasses()}
+	src := history.Source{FS: lost, Dir: dir, Outage: lost.Outage, Memory: t.accountForRestore()}
 	src, ends, err := history.Proven(src, &t.meter)
 	if err != nil {
 		return nil, fmt.Errorf("the objects of %s: %w", store, err)

@@ -302,7 +302,7 @@ func (t *tool) restoreDirectory(o *restoreOptions, point history.Point) int {
 
 	stop := t.watch()
 	if o.rebuild {
-		src.Memory = t.accountForPasses()
+		src.Memory = t.accountForRestore()
 		if src, err = history.Rebuilt(src, &t.meter); err != nil {
 			stop()
 			return t.fail(adviseOnMemory(err))

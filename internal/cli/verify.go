@@ -6,6 +6,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/words"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/spare"
 )
 
 const verifyHelp = `Usage: kevy verify DIR [flags]
@@ -87,8 +88,12 @@ func (t *tool) verifyPlace(place string, o history.VerifyOptions) (*history.Veri
 	}
 	defer gone()
 	defer t.watch()()
-	src.Memory = t.accountForPasses()
-	v, err := history.Verify(src, o)
+	var v *history.Verified
+	err = t.inPasses(func(memory *spare.Account) (err error) {
+		src.Memory = memory
+		v, err = history.Verify(src, o)
+		return err
+	})
 	if v != nil && isArchive(place) {
 		v.Dir = place
 	}
