@@ -11,9 +11,9 @@ import (
 	"github.com/kevydb/kevy/internal/client"
 )
 
-// tightCache is a cache whose writes replace much of it during a snapshot. At the default of 150,000
-// keys it has 200mb, from which on the sizing rule holds. Its readers have connections of their own,
-// so that no read stands behind a write.
+// tightCache is a cache whose writes replace much of it during a snapshot. At the default of
+// 150,000 keys it has 200mb, the least for which the sizing rule is 1.5. Its readers have
+// connections of their own, so that no read stands behind a write.
 var tightCache = load{
 	name: "cache", keys: 2.5, memory: 200 << 20 / 150_000.0, segmentsMB: 32, fill: SetSession, steady: SetSession,
 	reads: orGet(0, SetSession),

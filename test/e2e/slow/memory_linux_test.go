@@ -15,7 +15,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
-// The servers have the sizing rule's memory for a maxmemory of 200 MB, and pages that nearly fill it.
+// The servers have the sizing rule's memory for a maxmemory of 200 MB, which pages nearly fill.
 const (
 	tightLimitMB = 200*3/2 + 75
 	pages        = 45_000
@@ -135,7 +135,7 @@ func (s *storm) undoAndAsk() {
 // peaksAreWithinTheLimit leaves out the program's own pages, which the kernel can take back.
 func (s *storm) peaksAreWithinTheLimit() {
 	for _, server := range s.awake() {
-		if peak := s.megabytes(server, "VmHWM") - s.megabytes(server, "RssFile"); peak > tightLimitMB {
+		if peak := megabytes(s.t, server, "VmHWM") - megabytes(s.t, server, "RssFile"); peak > tightLimitMB {
 			s.t.Fatalf("%s has taken %d MB", server.Addr, peak)
 		}
 	}

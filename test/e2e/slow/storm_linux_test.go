@@ -40,8 +40,8 @@ func TestStorm(t *testing.T) {
 	}
 }
 
-// run takes so many steps, unless the flag names a number. It calls load in each of them, while some
-// parts are slow.
+// run takes so many steps, unless the flag names a number. It calls load in each of them, while
+// some parts are slow.
 func (s *storm) run(usual int, load func()) {
 	n := cmp.Or(*steps, usual)
 	defer s.calm()
@@ -171,19 +171,19 @@ func (s *storm) othersGoOn() {
 	wait.For(s.t, "the near consumers", func() bool { return min(s.seen[0].Load(), s.seen[1].Load()) > before })
 	wait.For(s.t, "the subscriber", func() bool { return s.heard.Load() > before })
 
-	if mb := s.megabytes(s.first(), "RssAnon"); mb > s.limitMB {
+	if mb := megabytes(s.t, s.first(), "RssAnon"); mb > s.limitMB {
 		s.t.Fatalf("the server takes %d MB", mb)
 	}
 }
 
 // megabytes returns a field of a process's status.
-func (s *storm) megabytes(server *proc.Server, field string) int {
+func megabytes(t *testing.T, server *proc.Server, field string) int {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", server.Pid()))
-	must(s.t, err)
+	must(t, err)
 	var kb int
 	_, rest, _ := strings.Cut(string(status), field+":")
 	_, err = fmt.Sscan(rest, &kb)
-	must(s.t, err)
+	must(t, err)
 	return kb >> 10
 }
 
