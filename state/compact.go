@@ -73,6 +73,10 @@ func (ks *Keyspace) Reclaim(n int, nowMS int64) (moved int, more bool) {
 	return ks.compaction.moved, ks.Compacting()
 }
 
+// ForgetHoles lets Reclaim free the memory that closed views have left unused. Otherwise that waits
+// a minute for the next view, which would fill it again.
+func (ks *Keyspace) ForgetHoles() { ks.compaction.holes = 0 }
+
 // Compacting reports whether Reclaim has begun a pass over the sparse pages, and not ended it.
 func (ks *Keyspace) Compacting() bool { return ks.compaction.phase != resting }
 

@@ -76,4 +76,13 @@ func TestHolesWaitForTheNextView(t *testing.T) {
 	if soon, later := reclaimAll(ks, 0), reclaimAll(ks, threshold.HolesMS); soon > 0 || later == 0 {
 		t.Errorf("%d blocks have moved at once, and %d later", soon, later)
 	}
+
+	v = ks.View()
+	setEvery(2)
+	v.Close()
+	soon := reclaimAll(ks, threshold.HolesMS)
+	ks.ForgetHoles()
+	if forgotten := reclaimAll(ks, threshold.HolesMS); soon > 0 || forgotten == 0 {
+		t.Errorf("%d blocks have moved at once, and %d after ForgetHoles", soon, forgotten)
+	}
 }

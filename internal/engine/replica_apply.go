@@ -197,6 +197,7 @@ func (a *Applier) batch(i int) (more bool, err error) {
 		if err := a.appendGroup(sh, g, now); err != nil {
 			return false, err
 		}
+		g.reclaim(sh, now)
 		size += len(g.raw)
 		in.ready = false
 		if size >= threshold.LargeFrames || in.mayBeLarge() {
@@ -305,6 +306,17 @@ func (g *primaryGroup) fold(sh *shard, i int) {
 	if err := sh.fold(&g.effects[i]); err != nil {
 		crash(fmt.Errorf("engine: frame %d of the group at %s, from the store that is followed, does not fold: %s: %w", i,
 			g.start, g.effects[i].Op, err))
+	}
+}
+
+// reclaim compacts a little for each deleted key, as the primary does for each eviction. A cache
+// can replace all its keys between two rounds of the expirer. A long transaction leaves most of
+// that work to the expirer, so that it holds the lock no longer. REQUIRES: the lock of sh is held.
+func (g *primaryGroup) reclaim(sh *shard, now int64) {
+	for i := range min(g.n, runFrames) {
+		if ef := &g.effects[i]; ef.Op == effect.Del {
+			sh.reclaim(sh.dbs.In(int(ef.DB)), evictReclaim, now)
+		}
 	}
 }
 

@@ -160,3 +160,40 @@ func TestCopyOfRedisThatCannotFit(t *testing.T) {
 		}
 	}
 }
+
+// TestFoldsCompactSparsePages replaces most values by larger ones, so that a few keys stay on each
+// old page. A replica and a start in little memory must free those pages as they go.
+func TestFoldsCompactSparsePages(t *testing.T) {
+	const keys, size = 12_000, 900
+	clock := &gate.Clock{MS: 1_800_000_000_000}
+	source := gate.Open(t, vfs.NewMem(), 1, clock)
+	defer source.Close()
+	for i := range keys {
+		source.Do(fmt.Sprintf("SETRANGE old:%d %d x", i, size))
+	}
+	for step := range 7 {
+		for i := step; i < keys; i += 8 {
+			source.Do(fmt.Sprintf("DEL old:%d", i))
+			source.Do(fmt.Sprintf("SETRANGE new:%d %d x", i, size*3/2))
+		}
+	}
+	check := func(who string, s *gate.Store) {
+		if sparse := s.E.Stats().SparseBytes; sparse > keys*size/2 || s.Digest() != source.Digest() {
+			t.Errorf("%s has %d unused bytes, and the digest %s; want %s", who, sparse, s.Digest(), source.Digest())
+		}
+	}
+
+	replica := followOf(t, source, clock)
+	noError(t, replica.E.NewApplier().ApplyAtOnce(partsOf(t, source, 0, 100)))
+	check("the replica", replica)
+	replica.Close()
+
+	e, _, err := engine.Open(engine.Options{
+		Now: clock.Now, Log: log.Options{FS: replica.FS, Dir: gate.Dir},
+		Ceiling: func() spare.Reading { return spare.Reading{Limit: 1 << 30, Spare: 50 << 20} },
+	})
+	noError(t, err)
+	started := gate.Over(t, e, replica.FS, clock)
+	defer started.Close()
+	check("the start", started)
+}

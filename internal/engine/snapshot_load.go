@@ -197,6 +197,9 @@ func replay(
 		if err == nil {
 			err = ks.Fold(&ef)
 		}
+		if err == nil {
+			err = meter.compact(ks)
+		}
 		if err != nil {
 			return since, fmt.Errorf("engine: frame %s: %w", f.Cursor, err)
 		}

@@ -46,6 +46,26 @@ func (m *loadMemory) admit(ks *keyspaces.Shard, e *effect.Effect) error {
 	return m.expect(0)
 }
 
+// compact empties the sparse pages of ks while memory is low. A log in which a cache replaces its
+// values by larger ones would otherwise take the memory of both, which the server never needed.
+func (m *loadMemory) compact(ks *keyspaces.Shard) error {
+	if !m.gauge.Low() {
+		return nil
+	}
+	for _, db := range ks.All() {
+		if s := db.Memory(); s.Spans-s.Allocated < s.Allocated/8+1<<20 {
+			continue
+		}
+		if err := m.endBulk(ks); err != nil { // a bulk load can't move its keys
+			return err
+		}
+		for more := true; more; {
+			_, more = db.Reclaim(reclaimBlocks, 0)
+		}
+	}
+	return nil
+}
+
 // endBulk ends the bulk load of ks, unless there is no memory to sort its keys.
 func (m *loadMemory) endBulk(ks *keyspaces.Shard) error {
 	const sortBytes = 24 // of each key

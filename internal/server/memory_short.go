@@ -18,16 +18,21 @@ func (srv *Server) paceWrites() {
 	}})
 }
 
-// fitCaches shrinks the caches for readers of the log while memory is short, until the server
-// stops. They take up to 60 MB, which is half of what the sizing rule leaves a server of 200 MB.
-func (srv *Server) fitCaches() {
+// economize gives up memory that only saves CPU time while memory is short, until the server stops.
+// That is the holes that wait for the next snapshot, and the caches for readers of the log. These
+// take up to 60 MB, which is half of what the sizing rule leaves a server of 200 MB.
+func (srv *Server) economize() {
 	for small := false; ; {
 		select {
 		case <-cadence.After(time.Second):
 		case <-srv.ctx.Done():
 			return
 		}
-		small = needsSmallCaches(srv.system.Read(), small)
+		m := srv.system.Read()
+		if m.Low() {
+			srv.eng.ForgetHoles()
+		}
+		small = needsSmallCaches(m, small)
 		srv.eng.Dir().ShrinkCache(small)
 		srv.feed.Shrink(small)
 	}

@@ -280,7 +280,7 @@ func (srv *Server) Serve() error {
 		}
 		srv.jobs.Go(func() { srv.memory.Run(srv.ctx) })
 		srv.jobs.Go(srv.paceWrites)
-		srv.jobs.Go(srv.fitCaches)
+		srv.jobs.Go(srv.economize)
 		srv.jobs.Go(func() { srv.unread.Run(srv.ctx) })
 	})
 	err := srv.rs.Serve()

@@ -3,6 +3,7 @@ package spare
 import (
 	"runtime/debug"
 	"sync"
+	"sync/atomic"
 
 	"github.com/kevydb/kevy/internal/arena"
 )
@@ -11,6 +12,7 @@ import (
 // use, and takes a lock, so its callers report in batches. A nil Gauge allows everything.
 type Gauge struct {
 	read func() Reading
+	low  atomic.Bool // of the last reading
 
 	mu     sync.Mutex
 	unread int64 // so many more bytes need no reading
@@ -49,6 +51,10 @@ func (g *Gauge) Expect(bytes int64) error {
 	if r.Spare < bytes {
 		g.short = &ShortError{Limit: r.Limit, Bytes: bytes - r.Spare}
 	}
+	g.low.Store(r.Low())
 	g.unread = min((r.Spare-bytes)/8, mostStep)
 	return g.short
 }
+
+// Low returns Reading.Low of the last reading. It takes no lock.
+func (g *Gauge) Low() bool { return g != nil && g.low.Load() }

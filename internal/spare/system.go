@@ -18,6 +18,10 @@ type Reading struct {
 	Spare int64 // what jobs may still take; negative once the reserve is in use
 }
 
+// Low reports whether less than an eighth of the limit is spare. Then it pays to spend CPU time on
+// saving memory.
+func (r Reading) Low() bool { return r.Spare < r.Limit/8 }
+
 // Critical reports whether half of the reserve is in use too.
 func (r Reading) Critical() bool { return r.Spare < -reserve(r.Limit)/2 }
 

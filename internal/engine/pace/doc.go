@@ -23,7 +23,7 @@
 //
 // Memory that a view has kept does not return to the system when the view closes. It stays as holes
 // in the shard's pages, which the next snapshot fills again. So the holes of the shards that are
-// still to be read count as room.
+// still to be read count as room. While memory is low, the server has the holes compacted instead.
 //
 // # Replicas
 //
