@@ -22,6 +22,7 @@ import (
 	"github.com/kevydb/kevy/internal/history/source"
 	"github.com/kevydb/kevy/internal/migrate/clustercopy"
 	"github.com/kevydb/kevy/internal/migrate/fromredis"
+	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -219,7 +220,7 @@ func (t *tool) importData(o fromredis.Options, servers *serverImport) int {
 		}()
 	}
 
-	res, err := fromredis.Run(ctx, o)
+	res, err := t.importWithinMemory(ctx, o)
 	stopWatch()
 	if o.From != nil && res.Replid != "" { // Based was called: no line of the lag may follow the result
 		stop()
@@ -229,6 +230,19 @@ func (t *tool) importData(o fromredis.Options, servers *serverImport) int {
 		return t.fail(cmp.Or(source.Advice(cmp.Or(o.AOF, o.RDB)), err))
 	}
 	return t.print(res, func() []byte { return describeImport(res) })
+}
+
+// importWithinMemory stops an import of files before it gets a server in the same container killed.
+// An import from a server is not watched, because to it the end of its context is no failure.
+func (t *tool) importWithinMemory(ctx context.Context, o fromredis.Options) (res *fromredis.Result, err error) {
+	if o.From != nil || o.To == "" {
+		return fromredis.Run(ctx, o)
+	}
+	err = spare.Guard(ctx, t.system().Shared, func(ctx context.Context) (err error) {
+		res, err = fromredis.Run(ctx, o)
+		return err
+	})
+	return res, adviseOnMemory(err)
 }
 
 // saySourceLag prints how far the import is behind the server, until ctx ends.

@@ -15,6 +15,7 @@ import (
 	"github.com/kevydb/kevy/internal/migrate/takeover"
 	"github.com/kevydb/kevy/internal/replgroup/identity"
 	"github.com/kevydb/kevy/internal/server"
+	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -51,12 +52,17 @@ func importOnStart(
 
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
+	system := memoryOf(cfg)
+	before := system.Ceiling()
 	began, ended := time.Now(), make(chan error)
-	go func() { ended <- step(ctx) }()
+	go func() { ended <- spare.Guard(ctx, system.Ceiling, step) }()
 
 	for slow := time.After(quickLoad); ; {
 		select {
 		case err := <-ended:
+			if lacksMemory(err) {
+				return refuseImport(cfg, before, progress())
+			}
 			if err != nil {
 				return explain(cfg, err)
 			}

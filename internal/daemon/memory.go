@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -14,6 +15,9 @@ import (
 	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/internal/vfs"
 )
+
+// programBytes is what the sizing rule adds for the program itself.
+const programBytes = 75 << 20
 
 // memoryOf returns what measures the memory of a server that is starting.
 func memoryOf(cfg *config.Config) *spare.System {
@@ -44,11 +48,26 @@ func refuseStart(cfg *config.Config, short *engine.MemoryError) error {
 	}
 
 	// Other processes in the container keep their part. A quarter is for partly used pages.
-	const program = 75 << 20
 	now := system.Ceiling()
-	need := max(max(now.Limit-now.Spare, 0)+keys+keys/4, short.Limit) + program
+	need := max(max(now.Limit-now.Spare, 0)+keys+keys/4, short.Limit) + programBytes
 	return fmt.Errorf(advice, cfg.Dir, short, fmt.Sprintf("They take about %d MB: raise the limit to at least %d MB",
 		keys>>20, need>>20+1))
+}
+
+// lacksMemory reports whether a load has ended because its keys don't fit.
+func lacksMemory(err error) bool {
+	var short *engine.MemoryError
+	return errors.As(err, &short) || pass.Shortage(err) != nil
+}
+
+// refuseImport is refuseStart for the files of Redis, of which a part has taken all the memory that
+// was spare before. That part stands for the rest.
+func refuseImport(cfg *config.Config, before spare.Reading, part float64) error {
+	keys := int64(float64(max(before.Spare, 0)) / max(part, 0.01))
+	need := max(before.Limit-before.Spare+keys+keys/4, before.Limit) + programBytes
+	return fmt.Errorf("import-on-start in %s: %w, so the kernel would kill the server; nothing was changed. %.0f%% of "+
+		"Redis's data was read: raise the limit to at least %d MB", cfg.Dir, &engine.MemoryError{Limit: before.Limit},
+		100*part, need>>20+1)
 }
 
 // measureKeys returns the most memory that the keys take while a directory is loaded. The sizes of

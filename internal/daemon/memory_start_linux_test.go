@@ -3,7 +3,9 @@ package daemon
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strconv"
@@ -36,15 +38,7 @@ func TestStartThatCannotFit(t *testing.T) {
 	}
 
 	start := func(file string, mb int) error {
-		limits := container{file: strconv.Itoa(mb << 20), "memory.swap.max": "0"}
-		port, err := proc.FreePort()
-		if err != nil {
-			t.Fatal(err)
-		}
-		s, err := proc.StartKevyOn(limits, port, dir)
-		if errors.Is(err, errNoContainer) {
-			t.Skip(err)
-		}
+		s, err := startWithin(t, file, mb, dir)
 		if err != nil {
 			return err
 		}
@@ -55,18 +49,64 @@ func TestStartThatCannotFit(t *testing.T) {
 		return s.Stop()
 	}
 
-	err := start("memory.max", 80)
-	if err == nil {
-		t.Fatal("the server has started")
-	}
-	advice := regexp.MustCompile(`limit of 80 MB.*raise the limit to at least (\d+) MB`).FindStringSubmatch(err.Error())
-	if advice == nil {
-		t.Fatal(err)
-	}
-	need, _ := strconv.Atoi(advice[1])
+	need := advisedMB(t, start("memory.max", 80))
 	if err := errors.Join(start("memory.max", need), start("memory.high", 80)); err != nil || need > 300 {
 		t.Errorf("the advice is %d MB: %v", need, err)
 	}
+}
+
+// TestImportThatCannotFit has a small append-only file whose keys take over 150 MB. It follows the
+// advice of the refusal.
+func TestImportThatCannotFit(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t, "the race detector takes memory of its own")
+	const keys = 100_000
+	var aof []byte
+	for i := range keys {
+		aof = wire.AppendCommand(aof, wire.Bytes("SETRANGE", strconv.Itoa(i), "1500", "v"))
+	}
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "appendonly.aof"), aof, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	start := func(mb int) (*proc.Server, error) {
+		return startWithin(t, "memory.max", mb, dir, "--import-on-start", "yes", "--appendonly", "yes")
+	}
+
+	_, err := start(80)
+	s, err := start(advisedMB(t, err))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.KillAndCheck(t)
+	if got := wire.DialT(t, s.Addr).For(t).Do("DBSIZE").Text(); got != strconv.Itoa(keys) {
+		t.Errorf("%s keys", got)
+	}
+}
+
+// startWithin starts a server in a container that has a limit in a file, and no swap.
+func startWithin(t *testing.T, file string, mb int, dir string, flags ...string) (*proc.Server, error) {
+	port, err := proc.FreePort()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := proc.StartKevyOn(container{file: strconv.Itoa(mb << 20), "memory.swap.max": "0"}, port, dir, flags...)
+	if errors.Is(err, errNoContainer) {
+		t.Skip(err)
+	}
+	return s, err
+}
+
+// advisedMB returns the limit that the refusal of a start in 80 MB names.
+func advisedMB(t *testing.T, refusal error) int {
+	pattern := regexp.MustCompile(`limit of 80 MB.*raise the limit to at least (\d+) MB`)
+	advice := pattern.FindStringSubmatch(fmt.Sprint(refusal))
+	if advice == nil {
+		t.Fatal("the start has ended with ", refusal)
+	}
+	t.Log(refusal)
+	mb, _ := strconv.Atoi(advice[1])
+	return mb
 }
 
 func TestWarningOfTmpfs(t *testing.T) {

@@ -1,13 +1,16 @@
 package spare
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"strconv"
+	"sync/atomic"
 	"testing"
 	"testing/fstest"
+	"time"
 )
 
 func inMB(n int) string { return strconv.Itoa(n << 20) }
@@ -104,5 +107,35 @@ func TestGauge(t *testing.T) {
 	}
 	if !errors.As(g.Expect(1), new(*ShortError)) || used > limit || used < limit-1<<20 {
 		t.Errorf("the load has ended at %d bytes: %v", used, g.Expect(1))
+	}
+}
+
+func TestGuard(t *testing.T) {
+	failed := errors.New("failed")
+	for _, c := range []struct {
+		name        string
+		left        int64 // of 100 MB, once the load has begun
+		result      error
+		wantRefusal bool
+	}{
+		{"a load that fits", 1 << 20, failed, false},
+		{"a load that does not", -1, failed, true},
+		{"a load that ends all the same", -1, nil, false},
+	} {
+		var left atomic.Int64
+		left.Store(100 << 20)
+		err := Guard(t.Context(), func() Reading { return Reading{Limit: 1 << 30, Spare: left.Load()} },
+			func(ctx context.Context) error {
+				if left.Store(c.left); c.left < 0 {
+					<-ctx.Done()
+				} else {
+					time.Sleep(3 * guardEvery)
+				}
+				return c.result
+			})
+		_, refused := errors.AsType[*ShortError](err)
+		if refused != c.wantRefusal || (!refused && !errors.Is(err, c.result)) {
+			t.Errorf("%s: %v", c.name, err)
+		}
 	}
 }

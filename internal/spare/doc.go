@@ -28,6 +28,7 @@
 // # Loads and tools
 //
 // A start or a full resync can't be divided, and is refused only if the kernel would end it. So a
-// Gauge watches it against the Ceiling, which has no reserve and counts swap. A tool such as kevy
-// verify has an account of its own, and leaves the server in its container what that has (ForTool).
+// Gauge watches it against the Ceiling, which has no reserve and counts swap. Guard does the same
+// for an import. A tool such as kevy verify has an account of its own, and leaves the server in its
+// container what that has (ForTool).
 package spare

@@ -39,14 +39,9 @@ func (g *Gauge) Expect(bytes int64) error {
 		return g.short
 	}
 
-	// What relief brings must last for some steps, or each step would cost a collection.
-	const leastRelief = 2 << 20
 	r := g.read()
 	if r.Spare < bytes {
-		debug.FreeOSMemory()
-		arena.AwaitRetired()
-		r = g.read()
-		r.Spare -= leastRelief
+		r = afterRelief(g.read)
 	}
 	if r.Spare < bytes {
 		g.short = &ShortError{Limit: r.Limit, Bytes: bytes - r.Spare}
@@ -58,3 +53,14 @@ func (g *Gauge) Expect(bytes int64) error {
 
 // Low returns Reading.Low of the last reading. It takes no lock.
 func (g *Gauge) Low() bool { return g != nil && g.low.Load() }
+
+// afterRelief returns garbage to the system, and takes a reading.
+func afterRelief(read func() Reading) Reading {
+	// What relief brings must last for some steps, or each step would cost a collection.
+	const leastRelief = 2 << 20
+	debug.FreeOSMemory()
+	arena.AwaitRetired()
+	r := read()
+	r.Spare -= leastRelief
+	return r
+}

@@ -60,15 +60,24 @@ type reading struct {
 	to    target    // nil: only check
 	group []request // RESTORE commands that are not yet applied
 	held  int       // size of group in bytes
+	read  int64     // size of the files before the present one
 
 	pieces command.Pieces // of the large value that is being read
 }
 
 // all reads all files in order.
 func (p *reading) all(files []part, phase string) error {
+	var total int64
+	for i := range files {
+		if fi, err := os.Stat(files[i].path); err == nil { // reading the file reports an error
+			total += fi.Size()
+		}
+	}
+	p.o.Meter.Begin(phase, uint64(total))
+
 	s := &stream{to: p.to, dbs: p.dbs, leaveOut: p.o.omit(p.r)}
 	for i := range files {
-		if err := p.file(&files[i], s, phase); err != nil {
+		if err := p.file(&files[i], s); err != nil {
 			return fmt.Errorf("%s: %w", files[i].path, err)
 		}
 	}
@@ -77,7 +86,7 @@ func (p *reading) all(files []part, phase string) error {
 }
 
 // file reads one file: an RDB file, commands, or both in this order.
-func (p *reading) file(f *part, s *stream, phase string) error {
+func (p *reading) file(f *part, s *stream) error {
 	file, err := os.Open(f.path)
 	if err != nil {
 		return err
@@ -90,9 +99,9 @@ func (p *reading) file(f *part, s *stream, phase string) error {
 	case !fi.Mode().IsRegular():
 		return errors.New("not a regular file")
 	}
+	defer func() { p.read += fi.Size() }()
 
 	// An append-only file may begin with an RDB file, as Redis writes it.
-	p.o.Meter.Begin(phase, uint64(fi.Size()))
 	in := bufio.NewReaderSize(file, 256<<10)
 	at := int64(0)
 	head, _ := in.Peek(rdb.HeaderBytes) // reading will return the error again
@@ -132,7 +141,7 @@ func (p *reading) rdb(in *bufio.Reader) (int64, error) {
 
 	if _, ok := p.to.(pieceTarget); ok || p.to == nil {
 		f.Pieces = func(rec *rdb.Record, piece *rdb.Piece) error {
-			p.o.Meter.At(uint64(f.Offset()))
+			p.o.Meter.At(uint64(p.read + f.Offset()))
 			return p.piece(rec, piece)
 		}
 	}
@@ -154,7 +163,7 @@ func (p *reading) rdb(in *bufio.Reader) (int64, error) {
 		if err != nil {
 			return f.Offset(), err
 		}
-		p.o.Meter.At(uint64(f.Offset()))
+		p.o.Meter.At(uint64(p.read + f.Offset()))
 	}
 	p.r.Version, p.r.Aux, p.r.Empty = f.Version(), f.Aux(), f.Empty()
 	err = p.flush()
@@ -286,7 +295,7 @@ func (p *reading) commands(f *part, s *stream, in *bufio.Reader, at, size int64)
 				return err
 			}
 		}
-		p.o.Meter.At(uint64(at + q.at()))
+		p.o.Meter.At(uint64(p.read + at + q.at()))
 	}
 	if p.to == nil {
 		return nil
