@@ -37,11 +37,15 @@ type Applier struct {
 	// Needed, if not nil, reports whether the commits of a replica group wait for this store. Frames
 	// may then use all reserves of the disk.
 	Needed func() bool
+	// Pause, if not nil, is called by Apply after about applyBytes of frames, with no lock held. One
+	// reply can have enough SETRANGEs to copy every key that a view sees.
+	Pause func()
 
 	needed       bool // what Needed has said for the present parts
 	e            *Engine
 	shards       []shardQueue
 	frames       uint64
+	unpaused     int           // bytes applied since Pause
 	full         []atomic.Bool // by shard
 	spare        chan []byte   // buffers of parts that are applied
 	ahead        keyspaces.Lookahead
@@ -111,8 +115,16 @@ func (a *Applier) steps(atOnce bool) (err error) {
 	a.atOnce = atOnce
 	for more := true; more && err == nil; {
 		more, err = a.step()
+		a.pause()
 	}
 	return err
+}
+
+func (a *Applier) pause() {
+	if a.Pause != nil && !a.atOnce && a.unpaused >= applyBytes {
+		a.unpaused = 0
+		a.Pause()
+	}
 }
 
 // lockWide is Engine.lockWide, but locks nothing if ApplyAtOnce holds the locks.
@@ -171,6 +183,7 @@ func (a *Applier) applySingle(i int) error {
 		if err != nil || !more {
 			return err
 		}
+		a.pause()
 	}
 }
 
@@ -295,6 +308,7 @@ func (a *Applier) fold(sh *shard, g *primaryGroup, now int64) {
 		}
 	}
 	a.frames += uint64(g.n)
+	a.unpaused += len(g.raw)
 	a.e.measure(log.OneShard(sh.id))
 }
 

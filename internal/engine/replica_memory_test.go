@@ -197,3 +197,23 @@ func TestFoldsCompactSparsePages(t *testing.T) {
 	defer started.Close()
 	check("the start", started)
 }
+
+func TestApplyPausesWithinAReply(t *testing.T) {
+	clock := &gate.Clock{MS: 1_800_000_000_000}
+	source := gate.Open(t, vfs.NewMem(), 1, clock)
+	defer source.Close()
+	const frames = 300
+	for i := range frames {
+		source.Do(fmt.Sprintf("SET %d %s", i, strings.Repeat("v", 1000)))
+	}
+
+	replica := followOf(t, source, clock)
+	defer replica.Close()
+	var keys []int
+	a := replica.E.NewApplier()
+	a.Pause = func() { keys = append(keys, replica.E.KeyStats().Keys) } // takes the shard's lock
+	noError(t, a.Apply(partsOf(t, source, 0, frames)))
+	if len(keys) < 3 || keys[0] > frames/3 || replica.Digest() != source.Digest() {
+		t.Errorf("pauses at %v keys", keys)
+	}
+}

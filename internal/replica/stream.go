@@ -115,6 +115,11 @@ func (r *Replica) applyAll(ctx context.Context, a *engine.Applier, replies <-cha
 	begun, counted := false, uint64(0)
 	var points pendingPoints
 	var goal []log.Cursor // of a node that catches up
+	a.Pause = func() {
+		if ctx.Err() == nil {
+			r.awaitMemory()
+		}
+	}
 	for {
 		var reply *pulled
 		var ok bool
@@ -147,7 +152,7 @@ func (r *Replica) applyAll(ctx context.Context, a *engine.Applier, replies <-cha
 			return err
 		}
 		if wrote {
-			r.awaitMemory()
+			a.Pause()
 		}
 
 		if r.o.Node != nil {
