@@ -1,14 +1,17 @@
 package slow
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -123,6 +126,7 @@ func (s *storm) stallDisk() {
 	delays := c.InfoInt("aof_delayed_fsync")
 	s.disk.Freeze()
 	defer s.disk.Thaw()
+	defer s.explainHang()
 	wait.For(s.t, "the report of the stall", func() bool {
 		s.readsGoOn()
 		time.Sleep(100 * time.Millisecond)
@@ -131,6 +135,23 @@ func (s *storm) stallDisk() {
 
 	// A message leaves with the reply of its write, so nobody hears of the write that waits.
 	wait.For(s.t, "the subscriber to be level with the writer", func() bool { return s.heard.Load() <= s.written.Load() })
+}
+
+// explainHang makes a failed test show where the server's threads and goroutines wait.
+func (s *storm) explainHang() {
+	if !s.t.Failed() {
+		return
+	}
+	server := s.first()
+	stacks, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stack", server.Pid()))
+	for _, name := range stacks {
+		if stack, _ := os.ReadFile(name); bytes.Contains(stack, []byte("ext4")) {
+			s.t.Logf("%s:\n%s", name, stack)
+		}
+	}
+	must(s.t, syscall.Kill(server.Pid(), syscall.SIGQUIT))
+	wait.Within(10*time.Second, func() bool { return strings.Contains(server.Log(), "\ngoroutine 1 ") })
+	s.t.Log(server.Log())
 }
 
 // freezeMember returns when the status names the member. Clients use the ports of the first node.
