@@ -96,6 +96,7 @@ func (r *Replica) followRounds(ctx context.Context, c, acks *client.Conn, h *Hel
 
 	x.applier = r.o.Engine.NewApplier()
 	x.applier.Needed = r.o.Node.InSync
+	x.applier.Pause = func() { r.awaitMemory(ctx) }
 	err := x.acknowledge(0)
 	for err == nil {
 		if err = x.receive(ctx); err == nil {
@@ -197,7 +198,7 @@ func (x *receiver) receive(ctx context.Context) error {
 	}
 	x.commit(committed)
 	x.r.o.Engine.Disk().Throttle()
-	x.r.awaitMemory()
+	x.r.awaitMemory(ctx)
 	return nil
 }
 
@@ -211,7 +212,7 @@ func (x *receiver) apply(number uint64) error {
 	for i := range x.parts {
 		size += len(x.parts[i].Raw)
 	}
-	if size >= threshold.LargeRound {
+	if size >= threshold.LargeRound || (size >= pacedRound && eng.Pacer().Paces()) {
 		x.setState(Torn)
 		if x.r.o.Node.ReadsEnded() {
 			apply = x.applier.Apply

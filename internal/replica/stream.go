@@ -115,11 +115,7 @@ func (r *Replica) applyAll(ctx context.Context, a *engine.Applier, replies <-cha
 	begun, counted := false, uint64(0)
 	var points pendingPoints
 	var goal []log.Cursor // of a node that catches up
-	a.Pause = func() {
-		if ctx.Err() == nil {
-			r.awaitMemory()
-		}
-	}
+	a.Pause = func() { r.awaitMemory(ctx) }
 	for {
 		var reply *pulled
 		var ok bool
@@ -152,7 +148,7 @@ func (r *Replica) applyAll(ctx context.Context, a *engine.Applier, replies <-cha
 			return err
 		}
 		if wrote {
-			a.Pause()
+			r.awaitMemory(ctx)
 		}
 
 		if r.o.Node != nil {

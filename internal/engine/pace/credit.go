@@ -71,7 +71,8 @@ func (r *Reader) settle(shards []Shard, m spare.Reading) balance {
 	least, ample := leastRoom(m.Limit), ampleLimit(max(held, live))
 	room := min(m.Spare+holes-m.Limit/16, usable)
 	most := max(room, least) / 2
-	if exposed <= max(usable, least) || (m.Limit >= ample && !m.Critical()) {
+	fits := exposed <= max(usable, least) || (m.Limit >= ample && !m.Critical())
+	if r.fits.Store(fits); fits {
 		a.credit = most
 		return balance{credit: most}
 	}

@@ -69,6 +69,14 @@ func (p *Pacer) Status() Status {
 	return Status{p.waits.Load(), time.Duration(p.waited.Load()), p.needed.Load()}
 }
 
+// Paces reports whether the views of a reader may keep more than is spare. The pacer can't look
+// while a writer holds the shards' locks, so a writer should then take short steps.
+func (p *Pacer) Paces() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.ContainsFunc(p.readers, func(r *Reader) bool { return !r.fits.Load() })
+}
+
 // CountWait counts a write that the host has postponed.
 func (p *Pacer) CountWait() { p.waits.Add(1) }
 

@@ -118,6 +118,19 @@ func TestHeavyWritesArePaced(t *testing.T) {
 	}
 }
 
+func TestPaces(t *testing.T) {
+	for limit, want := range map[int64]bool{375 * mb: true, ampleLimit(200 * mb): false} {
+		m := newModel(2, limit)
+		r := m.Begin(Job{What: "snapshot", Keys: 1})
+		unseen := m.Paces()
+		m.step(shortestLook)
+		seen := m.Paces()
+		if r.End(); !unseen || seen != want || m.Paces() {
+			t.Errorf("in %d MB: %t before the first look, %t after it, and %t at the end", limit/mb, unseen, seen, m.Paces())
+		}
+	}
+}
+
 // The holes of the first snapshot are of no use to the second one.
 func TestValuesOfAnotherSize(t *testing.T) {
 	m := newModel(2, 375*mb)

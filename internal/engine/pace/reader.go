@@ -27,6 +27,7 @@ type Reader struct {
 	released         atomic.Int64 // the shards before this one have no view any more
 	blocked          atomic.Pointer[sending]
 	hurried, givenUp atomic.Bool
+	fits             atomic.Bool // at the last look, all that the views can keep had room
 
 	account account // belongs to Pacer.Run
 }
