@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/fstest"
@@ -137,5 +138,28 @@ func TestGuard(t *testing.T) {
 		if refused != c.wantRefusal || (!refused && !errors.Is(err, c.result)) {
 			t.Errorf("%s: %v", c.name, err)
 		}
+	}
+}
+
+// A busy machine may run the load for long while a reading is under way.
+func TestGuardedLoadWaitsForReadings(t *testing.T) {
+	var full atomic.Bool
+	seen := make(chan struct{})
+	notice := sync.OnceFunc(func() { close(seen) })
+	read := func() Reading {
+		if !full.Load() {
+			return Reading{Limit: 1 << 30, Spare: 100 << 20}
+		}
+		notice()
+		time.Sleep(guardEvery)
+		return Reading{Limit: 1 << 30, Spare: -1}
+	}
+	err := Guard(t.Context(), read, func(ctx context.Context) error {
+		full.Store(true)
+		<-seen
+		return ctx.Err()
+	})
+	if _, refused := errors.AsType[*ShortError](err); !refused {
+		t.Errorf("the load has gone on: %v", err)
 	}
 }
