@@ -62,6 +62,8 @@ type receiver struct {
 	applied []appliedRound         // not committed yet, oldest first
 	state   LogState
 
+	steppedAt time.Time // when the last round began that was applied in steps
+
 	tellsRoom bool   // the primary takes reports of room
 	room      room   // as last reported
 	acked     uint64 // the newest round that was acknowledged on this connection
@@ -96,7 +98,7 @@ func (r *Replica) followRounds(ctx context.Context, c, acks *client.Conn, h *Hel
 
 	x.applier = r.o.Engine.NewApplier()
 	x.applier.Needed = r.o.Node.InSync
-	x.applier.Pause = func() { r.awaitMemory(ctx) }
+	x.applier.Pause = func() { x.pauseInRound(ctx) }
 	err := x.acknowledge(0)
 	for err == nil {
 		if err = x.receive(ctx); err == nil {
@@ -215,7 +217,7 @@ func (x *receiver) apply(number uint64) error {
 	if size >= threshold.LargeRound || (size >= pacedRound && eng.Pacer().Paces()) {
 		x.setState(Torn)
 		if x.r.o.Node.ReadsEnded() {
-			apply = x.applier.Apply
+			apply, x.steppedAt = x.applier.Apply, time.Now()
 		}
 	}
 	if err := apply(x.parts); err != nil {

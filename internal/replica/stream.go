@@ -59,6 +59,7 @@ func (r *Replica) stream(ctx context.Context, c, acks *client.Conn, h *Hello) er
 		begin = r.beginPush
 	}
 	a, kick := r.o.Engine.NewApplier(), make(chan struct{}, 1)
+	a.Pause = func() { r.pauseInReply(ctx, kick) }
 	from, err := begin(c, a, kick)
 	if err != nil {
 		return err
@@ -115,7 +116,6 @@ func (r *Replica) applyAll(ctx context.Context, a *engine.Applier, replies <-cha
 	begun, counted := false, uint64(0)
 	var points pendingPoints
 	var goal []log.Cursor // of a node that catches up
-	a.Pause = func() { r.awaitMemory(ctx) }
 	for {
 		var reply *pulled
 		var ok bool

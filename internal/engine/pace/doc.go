@@ -27,7 +27,7 @@
 //
 // # Replicas
 //
-// A replica's writer is its link, which pauses between two batches. The pause is short in a replica
-// group, because commits wait for the members. If it does not suffice, the node gives its snapshot
-// up, and tries again later.
+// A replica's writer is its link, which pauses between two batches, also within a long reply or
+// round. The pause is short in a replica group, because commits wait for the members. If it does
+// not suffice, the node gives its snapshot up, and tries again later.
 package pace
