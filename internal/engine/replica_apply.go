@@ -323,10 +323,13 @@ func (g *primaryGroup) fold(sh *shard, i int) {
 	}
 }
 
-// reclaim compacts a little for each deleted key, as the primary does for each eviction. A cache
-// can replace all its keys between two rounds of the expirer. A long transaction leaves most of
-// that work to the expirer, so that it holds the lock no longer. REQUIRES: the lock of sh is held.
+// reclaim compacts a little for each eviction, as the primary does. A cache can replace all its
+// keys between two rounds of the expirer. Groups without one are left to the expirer, because most
+// keys that a mass deletion would move are about to go too. REQUIRES: the lock of sh is held.
 func (g *primaryGroup) reclaim(sh *shard, now int64) {
+	if !g.evicts {
+		return
+	}
 	for i := range min(g.n, runFrames) {
 		if ef := &g.effects[i]; ef.Op == effect.Del {
 			sh.reclaim(sh.dbs.In(int(ef.DB)), evictReclaim, now)

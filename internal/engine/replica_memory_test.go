@@ -170,10 +170,14 @@ func TestFoldsCompactSparsePages(t *testing.T) {
 	defer source.Close()
 	for i := range keys {
 		source.Do(fmt.Sprintf("SETRANGE old:%d %d x", i, size))
+		source.Do(fmt.Sprintf("EXPIRE old:%d %d", i, 1000+i%8))
 	}
+	source.E.SetEviction(engine.Eviction{By: engine.EvictDeadline, Volatile: true})
+	source.E.MeasureMemory(true)
 	for step := range 7 {
 		for i := step; i < keys; i += 8 {
-			source.Do(fmt.Sprintf("DEL old:%d", i))
+			before := source.E.Evicted()
+			source.E.Evict(new(engine.Ticket), func() bool { return source.E.Evicted() == before })
 			source.Do(fmt.Sprintf("SETRANGE new:%d %d x", i, size*3/2))
 		}
 	}
@@ -196,6 +200,27 @@ func TestFoldsCompactSparsePages(t *testing.T) {
 	started := gate.Over(t, e, replica.FS, clock)
 	defer started.Close()
 	check("the start", started)
+}
+
+// Compaction would nearly double the CPU time of these deletions.
+func TestMassDeletionMovesNoKeys(t *testing.T) {
+	const keys = 6000
+	clock := &gate.Clock{MS: 1_800_000_000_000}
+	source := gate.Open(t, vfs.NewMem(), 1, clock)
+	defer source.Close()
+	for i := range keys {
+		source.Do(fmt.Sprintf("SETRANGE %d 900 x", i))
+	}
+	for i := range keys {
+		source.Do(fmt.Sprint("DEL ", i*7%keys))
+	}
+
+	replica := followOf(t, source, clock)
+	defer replica.Close()
+	noError(t, replica.E.NewApplier().ApplyAtOnce(partsOf(t, source, 0, 100)))
+	if st := replica.E.Stats(); st.Keys != 0 || st.Moved > keys/100 {
+		t.Errorf("%d keys are left, and %d blocks have moved", st.Keys, st.Moved)
+	}
 }
 
 func TestApplyPausesWithinAReply(t *testing.T) {

@@ -40,6 +40,7 @@ type primaryGroup struct {
 	n         int
 	features  dataformat.Features // of all frames
 	continued bool                // see log.Frame.Continued
+	evicts    bool                // some frame is an eviction
 	// The number of effects in the first group. Each of the other groups has one.
 	first  int
 	staged *stagedRun // see large_replica.go; nil for most groups
@@ -191,7 +192,7 @@ func (a *Applier) extend(i int) (end int64) {
 func (a *Applier) group(shard int, st *log.Stream, g *primaryGroup) (whole bool, err error) {
 	g.start, g.n = st.Cursor(), 0
 	g.txn, g.mask = 0, 0
-	g.features = 0
+	g.features, g.evicts = 0, false
 	for {
 		f, err := st.Next()
 		if errors.Is(err, io.EOF) {
@@ -223,6 +224,7 @@ func (a *Applier) group(shard int, st *log.Stream, g *primaryGroup) (whole bool,
 // addFrame decodes the next frame's effect into the group.
 func (g *primaryGroup) addFrame(f *log.Frame) error {
 	g.features |= f.Features()
+	g.evicts = g.evicts || f.Cause == log.ByEviction
 	if g.n == len(g.effects) {
 		g.effects = append(g.effects, effect.Effect{})
 	}
