@@ -65,9 +65,10 @@ func (r *Reader) settle(shards []Shard, m spare.Reading) balance {
 	left := max(total-a.done, 1)
 	a.allocated, a.done = allocated, done
 
-	// Holes are of no use to values of another size, so they count less as the spare memory shrinks.
-	// A sixteenth of the limit stays spare for clients and for jobs on the history.
-	usable := min(m.Spare+holes, 4*min(m.Spare, math.MaxInt64/4))
+	// Holes are of no use to values of another size, so they count less as the spare memory shrinks,
+	// and not at all near its end. A sixteenth of the limit stays spare for clients and for jobs on
+	// the history.
+	usable := min(m.Spare+holes, 4*min(m.Spare-m.Limit/32, math.MaxInt64/4))
 	least, ample := leastRoom(m.Limit), ampleLimit(max(held, live))
 	room := min(m.Spare+holes-m.Limit/16, usable)
 	most := max(room, least) / 2

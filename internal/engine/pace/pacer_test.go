@@ -98,6 +98,13 @@ func (m *model) snapshot(t *testing.T, bytes int64, fitHoles bool) (r *Reader, l
 	return r, longest
 }
 
+// compact frees holes while memory is low, as the server does between snapshots.
+func (m *model) compact() {
+	for i := 0; i < len(m.shards) && m.read().Low(); i++ {
+		m.shards[i].Holes = 0
+	}
+}
+
 func TestHeavyWritesArePaced(t *testing.T) {
 	for _, shards := range []int{1, 2, 16} {
 		m := newModel(shards, 375*mb)
@@ -105,9 +112,10 @@ func TestHeavyWritesArePaced(t *testing.T) {
 			if _, longest := m.snapshot(t, mb, true); longest == 0 || longest > 100 {
 				t.Errorf("%d shards: the longest wait has %d of 1600 steps", shards, longest)
 			}
+			m.compact()
 		}
 		s := m.Status()
-		if m.leastSpare < 0 || s.Waits == 0 || s.Waited == 0 || strings.Count(m.log.String(), "writes wait") != 1 {
+		if m.leastSpare < m.limit/64 || s.Waits == 0 || s.Waited == 0 || strings.Count(m.log.String(), "writes wait") != 1 {
 			t.Errorf("%d shards: %d MB stayed spare, %+v, log: %s", shards, m.leastSpare/mb, s, &m.log)
 		}
 
