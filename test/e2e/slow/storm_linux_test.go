@@ -133,8 +133,14 @@ func (s *storm) stallDisk() {
 		return c.InfoInt("aof_delayed_fsync") > delays && strings.Contains(s.first().Log(), "the disk is slow")
 	})
 
-	// A message leaves with the reply of its write, so nobody hears of the write that waits.
-	wait.For(s.t, "the subscriber to be level with the writer", func() bool { return s.heard.Load() <= s.written.Load() })
+	// A message leaves with the reply of its write, so nobody hears of the write that waits. But
+	// a write whose client has timed out may still end, and its message then has no reply.
+	wait.NoError(s.t, "the subscriber to be level with the writer", func() error {
+		if heard, written := s.heard.Load(), s.written.Load(); heard > max(written, s.abandoned.Load()) {
+			return fmt.Errorf("it has heard %d, and the writer has the reply of %d", heard, written)
+		}
+		return nil
+	})
 }
 
 // explainHang makes a failed test show where the server's threads and goroutines wait.
