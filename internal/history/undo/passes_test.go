@@ -57,6 +57,14 @@ func (s *randomStore) outcome(q Request) string {
 		s.undos = append(s.undos, result.ID)
 	}
 	result.Since, result.Until = "", ""
+
+	// Passes also log other groups. A string that an undo has deleted in a group of its own is listed
+	// as a whole key when it comes back, and otherwise by its value.
+	for i, part := range result.FirstKeys {
+		if q.ID != "" && part.Kind == "value" && part.Found == nil {
+			result.FirstKeys[i].Kind = "key"
+		}
+	}
 	text, err := json.Marshal(result)
 	s.must(err)
 	return string(text)
