@@ -99,6 +99,10 @@ func (k writersCase) run(ctx context.Context, o *FeedOptions) (row WritersRow, e
 	}
 	row.Rate, row.Usage = res.Rate, res.Usage
 	if fs != nil {
+		// On a busy machine a run of milliseconds can end before any consumer has had its turn.
+		for res.Rate > 0 && fs.frames.Load() == 0 && fs.failed() == nil && ctx.Err() == nil {
+			time.Sleep(time.Millisecond)
+		}
 		row.Frames = float64(fs.frames.Load()) / time.Since(begin).Seconds()
 	}
 	return row, nil
