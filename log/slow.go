@@ -6,8 +6,9 @@ import (
 )
 
 // A write to the page cache takes microseconds, so event loops do it themselves. But it waits while
-// a segment ends, and ext4 blocks it while its journal waits for the disk. The committers meet a
-// slow disk first, because they sync. The loops then keep away from the files.
+// a segment ends, and ext4 blocks it while its journal waits for the disk. The committers
+// usually meet a slow disk first, because they sync. The loops then keep away from the files. A
+// write within slowCommitter of the stall's start can still block its loop.
 const (
 	// slowCommitter limits one round of a committer's work. A round includes an fsync, which takes
 	// tens of milliseconds on a sound but busy disk, and no loop waits for it. So it is the longest.
