@@ -5,6 +5,8 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -58,16 +60,24 @@ func (s *randomStore) outcome(q Request) string {
 	}
 	result.Since, result.Until = "", ""
 
-	// Passes also log other groups. A string that an undo has deleted in a group of its own is listed
-	// as a whole key when it comes back, and otherwise by its value.
-	for i, part := range result.FirstKeys {
-		if q.ID != "" && part.Kind == "value" && part.Found == nil {
-			result.FirstKeys[i].Kind = "key"
-		}
+	if q.ID != "" {
+		result.FirstKeys = returningByName(result.FirstKeys)
 	}
 	text, err := json.Marshal(result)
 	s.must(err)
 	return string(text)
+}
+
+// returningByName names each key once for all its parts that come back. Passes log other groups
+// than one pass does. If an undo has deleted a key outside a transaction, the plan that takes this
+// back lists the whole key, and otherwise its parts.
+func returningByName(parts []Part) []Part {
+	for i, p := range parts {
+		if p.Found == nil {
+			parts[i] = Part{DB: p.DB, Key: p.Key}
+		}
+	}
+	return slices.CompactFunc(parts, func(a, b Part) bool { return reflect.DeepEqual(a, b) })
 }
 
 // largerRequest returns a random request that likely changes several keys. It leaves out the large
@@ -109,6 +119,9 @@ func TestPassesChangeNoResult(t *testing.T) {
 				q := ample.largerRequest()
 				q.Partial, q.ByField = ample.IntN(2) == 0, q.OnConflict == Merge && ample.IntN(2) == 0
 				q.NewID = fmt.Sprintf("%d-%04x", ample.nowMS.Load(), len(ample.undos))
+				if q.ID != "" {
+					q.Count = All // see returningByName
+				}
 				tight.memory, tight.divided = spare.Fixed(8000<<ample.IntN(3)+ample.Int64N(2000)), false
 				if !compareInPasses(ample, tight, q) {
 					refused++
