@@ -233,7 +233,8 @@ func (t *tool) importData(o fromredis.Options, servers *serverImport) int {
 }
 
 // importWithinMemory stops an import of files before it gets a server in the same container killed.
-// An import from a server is not watched, because to it the end of its context is no failure.
+// An import from a server has no memory guard. The guard cancels the context, and with --follow
+// that counts as a normal stop.
 func (t *tool) importWithinMemory(ctx context.Context, o fromredis.Options) (res *fromredis.Result, err error) {
 	if o.From != nil || o.To == "" {
 		return fromredis.Run(ctx, o)

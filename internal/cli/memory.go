@@ -28,7 +28,7 @@ func (t *tool) inPasses(job func(*spare.Account) error) error {
 	return err
 }
 
-// leastGain is more than two readings of the same limit differ.
+// leastGain is larger than the noise between two readings of the same limit.
 const leastGain = 8 << 20
 
 // accountForRestore returns the account of a restore. A restore can't be divided, so it may also

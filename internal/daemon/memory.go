@@ -60,8 +60,8 @@ func lacksMemory(err error) bool {
 	return errors.As(err, &short) || pass.Shortage(err) != nil
 }
 
-// refuseImport is refuseStart for the files of Redis, of which a part has taken all the memory that
-// was spare before. That part stands for the rest.
+// refuseImport is refuseStart for the files of Redis. Reading a part of them has used all spare
+// memory, and the advised limit is extrapolated from that part.
 func refuseImport(cfg *config.Config, before spare.Reading, part float64) error {
 	keys := int64(float64(max(before.Spare, 0)) / max(part, 0.01))
 	need := max(before.Limit-before.Spare+keys+keys/4, before.Limit) + programBytes

@@ -32,8 +32,8 @@ func (e *Engine) Disk() *diskbudget.Budget { return e.disk }
 // Pacer returns the part of the store that slows writes down when views take the spare memory.
 func (e *Engine) Pacer() *pace.Pacer { return e.pacer }
 
-// ForgetHoles has the memory returned that snapshots have left unused. It is for a server that is
-// short of memory. See state.Keyspace.ForgetHoles.
+// ForgetHoles lets compaction free the memory that snapshots have left unused. It is for a server
+// that is short of memory. See state.Keyspace.ForgetHoles.
 func (e *Engine) ForgetHoles() {
 	for _, sh := range e.shards {
 		sh.locked(func() {

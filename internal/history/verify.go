@@ -157,7 +157,7 @@ func (v *Verified) found(shard int, err error) {
 }
 
 // foundWhileReading is found for an error about a file that was there when the directory was
-// opened. If the file is gone now, the server's retention has removed it, which is no damage.
+// opened. If the file is gone now, the server's retention has deleted it. That is not corruption.
 func (h *History) foundWhileReading(v *Verified, shard int, err error) {
 	if isArchive := h.failures.outage != nil; isArchive || !errors.Is(err, fs.ErrNotExist) {
 		v.found(shard, err)
