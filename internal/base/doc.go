@@ -10,6 +10,7 @@
 //	dataformat  the table of the features that each data format adds
 //	decimal     parses and formats integers and most scores, faster than strconv
 //	goroutine   tells goroutines apart, and keeps a value for each
+//	impatient   calls a function, and stops waiting if it blocks
 //	jsonfield   compares and merges JSON objects member by member
 //	keyshape    tells which keys serve the same purpose
 //	lockorder   the order of the locks of the server and the engine, which test builds check
