@@ -8,7 +8,7 @@ import (
 // A write to the page cache takes microseconds, so event loops do it themselves. But it waits while
 // a segment ends, and ext4 blocks it while its journal waits for the disk. The committers
 // usually meet a slow disk first, because they sync. The loops then keep away from the files. A
-// write within slowCommitter of the stall's start can still block its loop.
+// write within slowCommitter of the stall's start can still block, and its loop must then leave it.
 const (
 	// slowCommitter limits one round of a committer's work. A round includes an fsync, which takes
 	// tens of milliseconds on a sound but busy disk, and no loop waits for it. So it is the longest.
@@ -101,7 +101,7 @@ func (d *Dir) Unwritten() (bytes int64) {
 }
 
 // TryFlush is Flush for a caller that must not wait for the disk. If it might have to, TryFlush
-// writes nothing and returns false.
+// writes nothing and returns false. It can still block if it is the first to meet a stall.
 func (l *Log) TryFlush() (done bool, err error) {
 	g := l.gen.Load()
 	if appended := g.appended.Load(); g.written.Load() >= appended {
@@ -141,23 +141,13 @@ func (l *Log) TryReserve(n int) error {
 	if l.refuses() {
 		return l.Reserve(n)
 	}
-	if l.unwritten() >= writeEarly {
-		_, _ = l.TryFlush() // as in Reserve
-	}
-	if l.hasRoom(n) {
-		return nil
-	}
-	if l.dir.Slow() {
+	if l.dir.Slow() || (l.unwritten() < writeEarly && l.hasRoom(n)) {
 		return nil
 	}
 
-	// Reserving changes the file system's journal, and may be the first call that meets a stall.
+	// The early write of Reserve, or the reservation, may be the first call that meets a stall.
 	done := make(chan error, 1)
-	go func() {
-		l.wmu.Lock()
-		defer l.wmu.Unlock()
-		done <- l.makeRoom(n)
-	}()
+	go func() { done <- l.reserveUnlessSlow(n) }()
 	select {
 	case err := <-done:
 		return err
@@ -165,6 +155,19 @@ func (l *Log) TryReserve(n int) error {
 		l.dir.pace.slowAt.Store(uptime())
 		return nil
 	}
+}
+
+// reserveUnlessSlow is the part of TryReserve that calls the disk.
+func (l *Log) reserveUnlessSlow(n int) error {
+	if l.unwritten() >= writeEarly {
+		_, _ = l.TryFlush() // as in Reserve
+	}
+	if l.hasRoom(n) || l.dir.Slow() {
+		return nil
+	}
+	l.wmu.Lock()
+	defer l.wmu.Unlock()
+	return l.makeRoom(n)
 }
 
 // lockSoon locks wmu, unless that takes longer than lockPatience. Only one caller spends that time

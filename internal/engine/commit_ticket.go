@@ -101,12 +101,12 @@ func (t *Ticket) note(sh *shard) {
 func (e *Engine) Settle(t *Ticket) (done bool, err error) { return e.settle(t, flushNow) }
 
 // TrySettle is Settle for an event loop. While the disk is slow, it returns false under every
-// policy. OnSafe then writes the frames.
+// policy. OnSafe then writes the frames. REQUIRES: the goroutine is not locked to its thread.
 func (e *Engine) TrySettle(t *Ticket) (done bool, err error) {
 	if e.DiskIsSlow() {
 		return e.settle(t, flushLater)
 	}
-	return e.settle(t, (*log.Log).TryFlush)
+	return e.settle(t, e.flushOnLoop)
 }
 
 // flusher writes the frames of a log to its file, or returns false.
@@ -167,9 +167,9 @@ func (e *Engine) Flush(shard int) error {
 }
 
 // TryFlush is Flush for an event loop. It returns false if it would have to wait for the disk, or
-// if the log has failed.
+// if the log has failed. REQUIRES: the goroutine is not locked to its thread.
 func (e *Engine) TryFlush(shard int) (done bool) {
-	done, _ = e.show((*log.Log).TryFlush, shard)
+	done, _ = e.show(e.flushOnLoop, shard)
 	return done
 }
 

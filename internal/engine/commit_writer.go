@@ -3,9 +3,45 @@ package engine
 import (
 	"sync"
 	"sync/atomic"
+	"time"
 
+	"github.com/kevydb/kevy/internal/base/impatient"
 	"github.com/kevydb/kevy/log"
 )
+
+// loopPatience is how long an event loop waits for its own write, which usually takes microseconds.
+// The write may be the first call that meets a stall: ext4 blocks it while a commit of the journal
+// waits for the disk, and any file system does if it must read the last page again. A write that
+// takes this long makes the log count its disk as slow too.
+const loopPatience = 50 * time.Millisecond
+
+// flushResult is what Log.TryFlush returns.
+type flushResult struct {
+	done bool
+	err  error
+}
+
+// loopWriter makes the writes of the event loops.
+type loopWriter = impatient.Caller[*log.Log, flushResult]
+
+func newLoopWriter() *loopWriter {
+	return impatient.New(loopPatience, func(l *log.Log) (r flushResult) {
+		r.done, r.err = l.TryFlush()
+		return r
+	})
+}
+
+// flushOnLoop is the flusher of event loops. A write that blocks goes on without its loop.
+func (e *Engine) flushOnLoop(l *log.Log) (done bool, err error) {
+	if appended := l.Appended(); l.Written() >= appended {
+		return true, l.Err()
+	}
+	if e.loopWriter.Overdue() {
+		return false, nil
+	}
+	r, _ := e.loopWriter.Call(l)
+	return r.done, r.err
+}
 
 // lateWriter writes frames to their files in place of the event loops, while the disk is slow. Its
 // goroutine runs only then. It keeps the order of the requests, so a write's notifications come
@@ -24,7 +60,9 @@ type lateWrite struct {
 }
 
 // DiskIsSlow reports whether a write may have to wait long for the disk.
-func (e *Engine) DiskIsSlow() bool { return e.late.busy.Load() || e.Dir().Slow() }
+func (e *Engine) DiskIsSlow() bool {
+	return e.late.busy.Load() || e.loopWriter.Overdue() || e.Dir().Slow()
+}
 
 // onWritten is OnSafe under everysec and no.
 func (e *Engine) onWritten(t *Ticket, fn func(error)) {

@@ -59,9 +59,9 @@
 // frames of its shard (commit_unsafe.go). Engine.RepliesWait says whether a write can stay unsafe
 // beyond its turn. If not, keyspace notifications and messages do not wait for the end of the turn.
 //
-// While the disk is slow, an event loop does not write. It holds the replies as under always, and a
-// goroutine writes their frames (commit_writer.go). A write then waits for its disk space before it
-// takes a lock (commit_demand.go).
+// An event loop leaves a write behind if it blocks, and does not write while the disk is slow. It
+// holds the replies as under always, and a goroutine writes their frames (commit_writer.go). A
+// write then waits for its disk space before it takes a lock (commit_demand.go).
 //
 // A group over several shards takes a transaction id while all of its shards are locked. A shard's
 // visible watermark stays before its first unsettled group, and a reply waits for every group that

@@ -120,8 +120,10 @@ type Engine struct {
 	evictor evictor
 	large   largeGroups
 	quick   quickSyncs
-	late    lateWriter
 	brake   brake
+
+	loopWriter *loopWriter
+	late       lateWriter
 
 	// Housekeeping: see upkeep.go.
 	disk   *diskbudget.Budget
@@ -148,6 +150,7 @@ type Report struct {
 func Open(o Options) (*Engine, *Report, error) {
 	began := time.Now()
 	e := &Engine{opt: o, clock: clock{source: o.Now}, logger: o.Logger, repaired: make(chan struct{})}
+	e.loopWriter = newLoopWriter()
 	if o.Now == nil {
 		e.clock.source = func() int64 { return time.Now().UnixMilli() }
 	}
@@ -309,6 +312,7 @@ func (e *Engine) Close(clean bool) (err error) {
 		e.expirer.close()
 		e.keeper.Close()
 		e.quick.close()
+		e.loopWriter.Close()
 		e.late.wait()
 		if e.broken.Load() != nil {
 			<-e.repaired

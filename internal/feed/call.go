@@ -62,7 +62,7 @@ func (c *Call) Try(w *resp.Writer, spent *int64, wake func()) Outcome {
 
 	for c.err == nil {
 		dir := c.f.dir()
-		v := c.f.newest(dir, c.unflushed(dir))
+		v := c.f.newest(dir, c.unflushed(dir), c.f.flusher.TryFlush)
 		if v == nil || (c.dir != nil && c.dir != dir) {
 			return Deferred
 		}

@@ -38,7 +38,8 @@ type Feed struct {
 // the writes of its own pipeline. Its methods must not need a shard lock.
 type Flusher interface {
 	Flush(shard int) error
-	// TryFlush is Flush for an event loop. It returns false rather than wait for the disk.
+	// TryFlush is Flush for an event loop, and only Call.Try uses it. It returns false rather than
+	// wait for the disk.
 	TryFlush(shard int) (done bool)
 }
 
@@ -49,7 +50,7 @@ func New(dir func(after *log.Dir) *log.Dir, enabled bool, flusher Flusher) *Feed
 }
 
 // flush may wait for the disk. If it fails, the writer gets the error.
-func (f *Feed) flush(shard int) { _ = f.flusher.Flush(shard) }
+func (f *Feed) flush(shard int) (done bool) { return f.flusher.Flush(shard) == nil }
 
 func (f *Feed) dir() *log.Dir { return f.dirNow(nil) }
 

@@ -261,7 +261,7 @@ func (r *follower) await(ctx context.Context, sink EventSink) error {
 
 // once passes the visible events to the sink, and reports whether there were any.
 func (r *follower) once(ctx context.Context, sink EventSink) (found bool, err error) {
-	if v := r.f.newest(r.dir, r.unflushed(r.dir)); v != nil && r.prefersMemory(r, v) {
+	if v := r.f.newest(r.dir, r.unflushed(r.dir), r.f.flush); v != nil && r.prefersMemory(r, v) {
 		m := merge{follower: r, sink: sink, recent: v}
 		return m.advance()
 	}

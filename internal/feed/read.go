@@ -135,7 +135,7 @@ func (r *shardRead) await(ctx context.Context, sink Sink) error {
 
 // once passes the visible frames to the sink. done is false if the request has to wait for more.
 func (r *shardRead) once(ctx context.Context, sink Sink) (done bool, err error) {
-	if v := r.f.newest(r.dir, r.unflushed(r.dir)); v != nil && r.prefersMemory(r, v) {
+	if v := r.f.newest(r.dir, r.unflushed(r.dir), r.f.flush); v != nil && r.prefersMemory(r, v) {
 		return r.fromMemory(v, sink)
 	}
 	return r.fromLog(ctx, sink)

@@ -104,13 +104,13 @@ func (f *Feed) tailerOf(dir *log.Dir) *tailer {
 
 // newest returns all visible frames that are in memory, or nil if it would take long to read the
 // missing ones. It first flushes the logs of some shards.
-func (f *Feed) newest(dir *log.Dir, flush log.ShardSet) *recent {
+func (f *Feed) newest(dir *log.Dir, shards log.ShardSet, flush func(shard int) (done bool)) *recent {
 	t := f.tailer.Load()
 	if t == nil || t.dir != dir || t.ended.Load() || !t.near() {
 		return nil
 	}
-	for i := range flush.Each() {
-		if !f.flusher.TryFlush(i) {
+	for i := range shards.Each() {
+		if !flush(i) {
 			return nil
 		}
 	}

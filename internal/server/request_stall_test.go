@@ -108,6 +108,31 @@ func TestStalledDisk(t *testing.T) {
 	}
 }
 
+// A write can block before an fsync has shown the stall. The cases differ in who makes that write.
+func TestReadsPassABlockedWrite(t *testing.T) {
+	large := "SET large " + strings.Repeat("x", 300<<10)
+	for name, c := range map[string]struct{ lines, reply string }{
+		"the end of a turn":  {"INCR busy", ":1"},
+		"a poll of the feed": {"INCR busy;FEED.FOLLOW POSITION", ":1"},
+		"a large pipeline":   {large + ";" + large, "+OK"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := startStalling(t)
+			position := strings.Fields(strings.Trim(s.reader.do("FEED.FOLLOW $"), "*[]"))[0]
+			for range 2 { // later polls are answered on the loop
+				s.reader.do("FEED.FOLLOW " + position)
+			}
+			stall := s.stall(faultfs.OpWriteAt)
+			writer := s.sendEach(strings.Replace(c.lines, "POSITION", position, 1))[0]
+			wait.For(t, "the write", stall.Met)
+			s.othersGoOn()
+			writer.silent()
+			stall.End()
+			s.wantReply(writer, c.reply)
+		})
+	}
+}
+
 func TestReadsPassANewSegment(t *testing.T) {
 	s := startStalling(t, "log-segment-size", "1mb")
 	stall := s.stall(faultfs.OpSyncDir)

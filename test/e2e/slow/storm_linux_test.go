@@ -124,6 +124,15 @@ func (s *storm) stallDisk() {
 	}
 	c := wire.Redial(s.t, s.first().Dial)
 	delays := c.InfoInt("aof_delayed_fsync")
+	var listener *wire.Conn
+	wait.NoError(s.t, "the subscription", func() (err error) {
+		if listener, err = wire.Dial(s.addr); err == nil {
+			_, err = listener.Must("SUBSCRIBE", "stalled")
+		}
+		return err
+	})
+	defer listener.Close()
+
 	s.disk.Freeze()
 	defer s.disk.Thaw()
 	defer s.explainHang()
@@ -132,15 +141,24 @@ func (s *storm) stallDisk() {
 		time.Sleep(100 * time.Millisecond)
 		return c.InfoInt("aof_delayed_fsync") > delays && strings.Contains(s.first().Log(), "the disk is slow")
 	})
+	s.messageWaitsForItsWrite(listener)
+}
 
-	// A message leaves with the reply of its write, so nobody hears of the write that waits. But
-	// a write whose client has timed out may still end, and its message then has no reply.
-	wait.NoError(s.t, "the subscriber to be level with the writer", func() error {
-		if heard, written := s.heard.Load(), s.written.Load(); heard > max(written, s.abandoned.Load()) {
-			return fmt.Errorf("it has heard %d, and the writer has the reply of %d", heard, written)
-		}
-		return nil
-	})
+// messageWaitsForItsWrite makes a write during a stall that the server has noticed. The write may
+// end in the page cache, or block. Its message must not be heard unless the reply comes too.
+func (s *storm) messageWaitsForItsWrite(listener *wire.Conn) {
+	c := wire.DialT(s.t, s.addr)
+	defer c.Close()
+	c.Queue(wire.Bytes("SET", "stalled", "1"))
+	c.Queue(wire.Bytes("PUBLISH", "stalled", "1"))
+	must(s.t, c.Flush())
+
+	if heard, _, _ := listener.ReadAll(300 * time.Millisecond); len(heard) == 0 {
+		return
+	}
+	if _, err := c.Read(); err != nil {
+		s.t.Fatal("the message was heard, and its write has no reply: ", err)
+	}
 }
 
 // explainHang makes a failed test show where the server's threads and goroutines wait.

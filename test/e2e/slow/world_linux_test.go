@@ -41,7 +41,6 @@ type world struct {
 	written, sunk atomic.Int64
 	seen          [7]atomic.Int64 // by consumer
 	heard         atomic.Int64
-	abandoned     atomic.Int64 // the last number that the writer gave up on before anybody had heard it
 	clients       sync.WaitGroup
 }
 
@@ -152,8 +151,6 @@ func (w *world) write() {
 		})
 		if err == nil && len(replies[3].Elems) == 2 {
 			w.written.Store(n)
-		} else if w.heard.Load() < n {
-			w.abandoned.Store(n)
 		}
 		return err
 	})
