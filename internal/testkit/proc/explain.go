@@ -29,7 +29,7 @@ func (s *Server) Explain() string {
 		if err := s.cmd.Process.Signal(syscall.SIGQUIT); err == nil {
 			select {
 			case <-s.done:
-			case <-time.After(startLimit):
+			case <-time.After(signalLimit):
 			}
 		}
 	}

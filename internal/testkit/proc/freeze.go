@@ -17,13 +17,13 @@ func Freeze(pid int) error {
 	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
 		return err
 	}
-	for end := time.Now().Add(startLimit); time.Now().Before(end); time.Sleep(time.Millisecond) {
+	for end := time.Now().Add(signalLimit); time.Now().Before(end); time.Sleep(time.Millisecond) {
 		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid))
 		if !slices.ContainsFunc(threads, runs) {
 			return nil
 		}
 	}
-	return fmt.Errorf("proc: process %d has not stopped %v after SIGSTOP", pid, startLimit)
+	return fmt.Errorf("proc: process %d has not stopped %v after SIGSTOP", pid, signalLimit)
 }
 
 // runs reports whether the thread with the given stat file has neither stopped nor ended. The state

@@ -17,11 +17,12 @@ import (
 
 	_ "github.com/kevydb/kevy/internal/testkit/machine" // servers get the test's machine
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
-// startLimit bounds the time from start to the first PONG.
-const startLimit = 30 * time.Second
+// signalLimit is how long a process may take to obey a signal.
+const signalLimit = 30 * time.Second
 
 // Host is where servers run.
 type Host interface {
@@ -247,7 +248,7 @@ func launch(host Host, dir string, port int, cmd *exec.Cmd) (*Server, error) {
 }
 
 func (s *Server) waitReady() error {
-	end := time.Now().Add(startLimit)
+	end := time.Now().Add(wait.Limit)
 	for time.Now().Before(end) {
 		select {
 		case <-s.done:
@@ -259,7 +260,7 @@ func (s *Server) waitReady() error {
 		}
 		time.Sleep(2 * time.Millisecond)
 	}
-	return fmt.Errorf("proc: %s did not answer within %s\n%s", s.cmd.Path, startLimit, s.log)
+	return fmt.Errorf("proc: %s did not answer within %s\n%s", s.cmd.Path, wait.Limit, s.log)
 }
 
 func (s *Server) exitErr() error {
@@ -317,9 +318,9 @@ func (s *Server) Stop() error {
 	}
 	select {
 	case <-s.done:
-	case <-time.After(startLimit):
+	case <-time.After(signalLimit):
 		_ = s.Kill()
-		return fmt.Errorf("proc: still running %s after SIGTERM\n%s", startLimit, s.log)
+		return fmt.Errorf("proc: still running %s after SIGTERM\n%s", signalLimit, s.log)
 	}
 	if s.err != nil {
 		return fmt.Errorf("proc: after SIGTERM: %w\n%s", s.err, s.log)
