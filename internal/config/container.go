@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/spare"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -69,12 +70,12 @@ func (c *Config) warnOfEmptyFile(what, path string) {
 // half as much for partly used pages and for jobs such as snapshots, and the program. In a small
 // server the fixed buffers would take most of that half, so it gets room for its keys twice.
 func MemoryFor(maxmemory int64) int64 {
-	const program, small, beyondAnyMachine = 75 << 20, 200 << 20, 1 << 60
+	const small, beyondAnyMachine = 200 << 20, 1 << 60
 	keys := min(maxmemory, beyondAnyMachine)
 	if keys < small {
-		return 2*keys + keys/4 + program
+		return 2*keys + keys/4 + spare.ProgramBytes
 	}
-	return keys + keys/2 + program
+	return keys + keys/2 + spare.ProgramBytes
 }
 
 // CheckMemory returns an error if a server that reaches maxmemory needs more than limit bytes, or

@@ -16,9 +16,6 @@ import (
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
-// programBytes is what the sizing rule adds for the program itself.
-const programBytes = 75 << 20
-
 // memoryOf returns what measures the memory of a server that is starting.
 func memoryOf(cfg *config.Config) *spare.System {
 	named := cfg.MemoryLimit
@@ -49,7 +46,7 @@ func refuseStart(cfg *config.Config, short *engine.MemoryError) error {
 
 	// Other processes in the container keep their part. A quarter is for partly used pages.
 	now := system.Ceiling()
-	need := max(max(now.Limit-now.Spare, 0)+keys+keys/4, short.Limit) + programBytes
+	need := max(max(now.Limit-now.Spare, 0)+keys+keys/4, short.Limit) + spare.ProgramBytes
 	return fmt.Errorf(advice, cfg.Dir, short, fmt.Sprintf("They take about %d MB: raise the limit to at least %d MB",
 		keys>>20, need>>20+1))
 }
@@ -64,7 +61,7 @@ func lacksMemory(err error) bool {
 // memory, and the advised limit is extrapolated from that part.
 func refuseImport(cfg *config.Config, before spare.Reading, part float64) error {
 	keys := int64(float64(max(before.Spare, 0)) / max(part, 0.01))
-	need := max(before.Limit-before.Spare+keys+keys/4, before.Limit) + programBytes
+	need := max(before.Limit-before.Spare+keys+keys/4, before.Limit) + spare.ProgramBytes
 	return fmt.Errorf("import-on-start in %s: %w, so the kernel would kill the server; nothing was changed. %.0f%% of "+
 		"Redis's data was read: raise the limit to at least %d MB", cfg.Dir, &engine.MemoryError{Limit: before.Limit},
 		100*part, need>>20+1)

@@ -12,6 +12,9 @@ import (
 	"github.com/kevydb/kevy/internal/base/cgroup"
 )
 
+// ProgramBytes is what the sizing rule adds to the keys and their jobs, for the program itself.
+const ProgramBytes = 75 << 20
+
 // Reading is a measurement, in bytes.
 type Reading struct {
 	Limit int64 // the lowest one; 0 if none is known

@@ -16,7 +16,7 @@ type Shard struct {
 
 // ampleLimit returns the limit at which keys of this size need no pacing. It has room for the keys
 // twice, for their fragmentation, and for the program.
-func ampleLimit(keys int64) int64 { return 2*keys + keys/4 + 75<<20 }
+func ampleLimit(keys int64) int64 { return 2*keys + keys/4 + spare.ProgramBytes }
 
 // leastRoom returns what a reader may keep even if nothing is spare. Otherwise a server that runs
 // above its limit, with swap, would take no writes at all during a snapshot.
