@@ -13,7 +13,7 @@ const (
 	// slowCommitter limits one round of a committer's work. A round includes an fsync, which takes
 	// tens of milliseconds on a sound but busy disk, and no loop waits for it. So it is the longest.
 	slowCommitter = 250 * time.Millisecond
-	// slowReserve is how long a loop waits for space. A reservation changes the journal and may
+	// slowReserve is how long a loop waits in TryReserve. A reservation changes the journal and may
 	// follow a write, so it gets twice the time of a write.
 	slowReserve = 100 * time.Millisecond
 	// slowWrite is far above a copy into the page cache, even of megabytes or with a thread that was

@@ -13,6 +13,13 @@ type inbox struct {
 	bytes int
 	spare []item // memory for the next items; owned by the loop
 	drain func() // session.drainInbox; kept here so that it is made only once
+	holds int    // the items stay here, where their limit applies: see holdSubscribers; owned by the loop
+}
+
+func (b *inbox) empty() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return len(b.items) == 0
 }
 
 // keptItems is the most items whose memory an inbox keeps.
@@ -78,7 +85,7 @@ func (s *session) push(it item) {
 // client runs elsewhere, the items wait for its reply: an invalidation must not arrive before the
 // value that it concerns.
 func (s *session) drainInbox() {
-	if s.jobRuns || s.claimed.Load() {
+	if s.jobRuns || s.claimed.Load() || s.inbox.holds > 0 {
 		return
 	}
 	b := &s.inbox

@@ -96,6 +96,7 @@ func (h handler) ShortTurns() bool { return h.srv.eng.Policy() != log.Always }
 // settle makes the writes of the turn as safe as appendfsync promises. If that takes a wait for the
 // disk, it withholds the replies until then. If the log fails, it replaces them with an error.
 func (h handler) settle(l *loop, touched []*resp.Conn) {
+	messagesWaited := h.srv.eng.RepliesWait()
 	done, err := h.srv.eng.TrySettle(&l.turn)
 	switch {
 	case err != nil:
@@ -112,6 +113,9 @@ func (h handler) settle(l *loop, touched []*resp.Conn) {
 		if h.srv.eng.DiskIsSlow() {
 			h.srv.setGate(gateDisk, true) // cron would be late
 		}
+		if !messagesWaited {
+			l.holdSubscribers()
+		}
 		unwatch := h.srv.watchHangUp(held...)
 		h.srv.eng.OnSafe(&l.turn, func(err error) {
 			unwatch()
@@ -122,6 +126,24 @@ func (h handler) settle(l *loop, touched []*resp.Conn) {
 					}
 				})
 			}
+		})
+	}
+}
+
+// holdSubscribers is for a turn that is the first to meet a stall. Its messages did not wait for
+// its writes, and are on their way. Those for the subscribers of this loop can still be held.
+func (l *loop) holdSubscribers() {
+	for _, s := range l.srv.clients.all() {
+		if s.loop != l || !s.subs.Any() || (len(s.conn.W.Buf) == 0 && s.inbox.empty()) {
+			continue
+		}
+		s.conn.Hold()
+		s.inbox.holds++
+		l.srv.eng.OnSafe(&l.turn, func(error) {
+			s.conn.Release(func() {
+				s.inbox.holds--
+				s.drainInbox()
+			})
 		})
 	}
 }

@@ -133,6 +133,35 @@ func TestReadsPassABlockedWrite(t *testing.T) {
 	}
 }
 
+// There are more subscribers than a loop serves in one turn.
+func TestMessagesWaitForABlockedWrite(t *testing.T) {
+	s := startStalling(t, "notify-keyspace-events", "E$")
+	if s.reader.field("server", "multiplexing_api") != "epoll" {
+		t.Skip("each connection has a loop of its own")
+	}
+	lines := slices.Repeat([]string{"SUBSCRIBE c", "SUBSCRIBE __keyevent@0__:set"}, 100)
+	listeners, other := s.sendEach(lines...), s.client()
+	for _, c := range listeners {
+		c.read()
+	}
+	other.do("SUBSCRIBE other")
+
+	stall := s.stall(faultfs.OpWriteAt)
+	writer := s.sendEach("SET k 1;PUBLISH c k")[0]
+	wait.For(t, "the write", stall.Met)
+	s.reader.want("PUBLISH other unrelated", ":1")
+	s.wantReply(other, "*[message other unrelated]")
+	s.reader.want("PUBLISH __keyevent@0__:set later", ":100")
+	allSilent(t, lines, listeners)
+
+	stall.End()
+	s.wantReply(writer, "+OK")
+	for i, c := range listeners {
+		s.wantReply(c, "*[message "+strings.Fields(lines[i])[1]+" k]")
+	}
+	s.wantReply(listeners[1], "*[message __keyevent@0__:set later]")
+}
+
 func TestReadsPassANewSegment(t *testing.T) {
 	s := startStalling(t, "log-segment-size", "1mb")
 	stall := s.stall(faultfs.OpSyncDir)
