@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
@@ -39,6 +40,7 @@ func TestReplicaTakesShards(t *testing.T) {
 // TestEmptyServerTakesShards attaches a running server, as Sentinel and operators do. What they
 // have set up before must stay in force.
 func TestEmptyServerTakesShards(t *testing.T) {
+	tier.Long(t)
 	primary := proc.StartIn(t, t.TempDir(), "--shards", "16")
 	run := func(s *proc.Server, lines ...string) (last string) {
 		c, err := s.Dial()

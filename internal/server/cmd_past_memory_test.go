@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/vfs"
 )
@@ -62,6 +63,7 @@ func (a *accident) isUndone() bool { return a.do("DEBUG DIGEST") == a.good }
 
 // TestPastInPasses asks the same with and without enough memory.
 func TestPastInPasses(t *testing.T) {
+	tier.Long(t)
 	for _, shards := range []string{"1", "3"} {
 		a, ample := startAccident(t, 100<<10, shards), startAccident(t, 0, shards)
 		for _, line := range []string{
@@ -93,6 +95,7 @@ func TestPastInPasses(t *testing.T) {
 
 // TestRefusalsForMemory follows the advice of each refusal.
 func TestRefusalsForMemory(t *testing.T) {
+	tier.Long(t)
 	refused := func(a *accident, line, advice string) {
 		t.Helper()
 		before := a.do("DEBUG DIGEST")

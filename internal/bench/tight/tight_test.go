@@ -9,6 +9,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/bench"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 func TestMain(m *testing.M) { os.Exit(proc.Main(m)) }
@@ -25,6 +26,7 @@ func tiny(t *testing.T) Options {
 
 // TestJobs sets no limit, because a server that is built for the race detector exceeds it.
 func TestJobs(t *testing.T) {
+	tier.Long(t)
 	o := tiny(t)
 	o.Cells = "/unlimited"
 	r, err := Run(t.Context(), o)
@@ -40,6 +42,7 @@ func TestJobs(t *testing.T) {
 
 // TestBadJobs sends commands that do not repair the accident.
 func TestBadJobs(t *testing.T) {
+	tier.Long(t)
 	for name, test := range map[string]struct {
 		command func(string) []string
 		hashes  bool

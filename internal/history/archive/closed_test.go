@@ -20,6 +20,7 @@ import (
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/history/archive/vault"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -239,6 +240,7 @@ func TestClosedObjectsInPages(t *testing.T) {
 // TestLeftoversOfAnOldKey: each object in turn has a key that the reader lacks. A restore succeeds
 // whenever it would without that object.
 func TestLeftoversOfAnOldKey(t *testing.T) {
+	tier.Long(t)
 	url, key := "file://"+t.TempDir(), newKey(t)
 	l := newLife(t, 1, openWith(t, url, key))
 	withAllKinds(l)

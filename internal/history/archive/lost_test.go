@@ -247,6 +247,7 @@ func remove(t *testing.T, names ...string) func(archive.Store) {
 // TestLostRefuses checks that no manifest is written if an object is damaged or missing. The error
 // names the object.
 func TestLostRefuses(t *testing.T) {
+	tier.Long(t)
 	a := loseArchive(t)
 	other := archive.NewFileStore(vfs.NewMem(), place)
 	x := newLife(t, 311, other)

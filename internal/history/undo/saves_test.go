@@ -11,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/past"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 )
@@ -52,6 +53,7 @@ func (s *store) undoBad(req Request) (bytes int64) {
 // TestSavesTakeFewBytes: a key of 2 KB that is saved again and again costs an undo a few bytes for
 // each save.
 func TestSavesTakeFewBytes(t *testing.T) {
+	tier.Long(t)
 	const saves, maxBytesPerSave = 2000, 160
 	set := func(role string, n int) []string { return []string{"SET s " + session(role, n)} }
 	setEx := func(role string, n int) []string { return []string{fmt.Sprint(set(role, n)[0], " EX ", 9000+n)} }

@@ -191,8 +191,8 @@ func TestLawsByField(t *testing.T) {
 // TestTransactionsByField: the undo of MSETs of objects gives the same result however the
 // batches are cut, and also after a plain merge.
 func TestTransactionsByField(t *testing.T) {
-	w := newWorld(t)
-	for seed := 0; seed < cmp.Or(*histories, 500) && !t.Failed(); seed++ {
+	w, count := newWorld(t), cmp.Or(*histories, map[bool]int{false: 100, true: 500}[tier.All(t)])
+	for seed := 0; seed < count && !t.Failed(); seed++ {
 		r, stored := rand.New(rand.NewPCG(uint64(seed), 3)), [2]object{{}, {}}
 		history := "MSET k0 " + stored[0].text("") + " k1 " + stored[1].text("")
 		for i := range 2 + r.IntN(6) {

@@ -220,7 +220,7 @@ func (s *shop) repair(field string) (listed map[string]bool, report string) {
 // TestDeployModel compares the undo of a deploy's wrong line with the run of a deploy without it.
 func TestDeployModel(t *testing.T) {
 	got, want := &shop{world: newWorld(t)}, &shop{world: newWorld(t)}
-	count := cmp.Or(*histories, 1000)
+	count := cmp.Or(*histories, map[bool]int{false: 200, true: 1000}[tier.All(t)])
 	if *histories == 0 && tier.InFull(t) {
 		count = 100_000
 	}
