@@ -3,6 +3,7 @@ package engine
 import (
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/kevydb/kevy/internal/engine/keyspaces"
 	"github.com/kevydb/kevy/internal/spare"
@@ -17,6 +18,14 @@ import (
 // SetSpareMemory sets the function that measures the room for a second state. Without it the old
 // keys always stay.
 func (e *Engine) SetSpareMemory(read func() spare.Reading) { e.spareMemory.Store(&read) }
+
+// SpareMemory returns the bytes that are spare now. Without SetSpareMemory there is no limit.
+func (e *Engine) SpareMemory() int64 {
+	if read := e.spareMemory.Load(); read != nil {
+		return (*read)().Spare
+	}
+	return math.MaxInt64
+}
 
 // loadNext calls load, which builds the next state, or releases all of it and returns an error.
 // The caller must call reloadDropped when it has switched to that state, or has failed.

@@ -146,7 +146,8 @@
 // sent. A message with round 0 has a piece of a large round, or only the commit point. A node
 // applies nothing of a round before all of it has arrived. So its log is a prefix of the primary's
 // writes over all shards, and it can become the primary as it is. Its readers see no half round
-// either.
+// either. If a round takes half of the spare memory before it is whole, a node outside the in-sync
+// set drops it, and catches up with REPL.PULL instead.
 //
 // Nodes get frames before their commit, and hold their own replies. All other replicas get only
 // committed frames, because the server holds the replies to their requests. A push, and a stream to

@@ -123,6 +123,7 @@ type Replica struct {
 	retry chan struct{}       // has an element when a pause should end at once
 
 	boot     *fetch // a full copy that is being received; owned by the goroutine run
+	pulls    bool   // the last connection has ended with errLargeRound; owned by the goroutine run
 	copied   bool   // the last connection has asked for a full copy; owned by the goroutine run
 	full     bool   // a node's last connection has ended for lack of room; owned by the goroutine run
 	tookOver bool   // the other server has become the primary; owned by the goroutine run
@@ -258,7 +259,7 @@ func (r *Replica) run(ctx context.Context) {
 		if ctx.Err() != nil || errors.Is(err, errTakeOverRefused) { // after a refusal this server is the primary again
 			return
 		}
-		if errors.Is(err, errNear) {
+		if r.pulls = errors.Is(err, errLargeRound); r.pulls || errors.Is(err, errNear) {
 			continue
 		}
 
@@ -420,7 +421,7 @@ func (r *Replica) connect(ctx context.Context) error {
 	defer acks.Close()
 
 	// After a full copy the link keeps the log from the copy's cursors on, until it is closed.
-	if r.o.Node != nil && !r.copied {
+	if r.o.Node != nil && !r.copied && !r.pulls {
 		if err := r.followRounds(ctx, c, acks, h); !errors.Is(err, errBehind) {
 			return err
 		}

@@ -43,10 +43,16 @@ const (
 	// nodeDial limits the time for connecting. After a partition a new attempt is faster than TCP's
 	// own retries.
 	nodeDial = time.Second
+	// A node takes a round of smallRound bytes however short its memory is. Otherwise it might never
+	// get near enough to a busy primary.
+	smallRound = 16 << 20
 )
 
 // errNear ends the catching up of a node, which then connects again for rounds.
 var errNear = errors.New("the log is near the primary's")
+
+// errLargeRound makes a node connect again, and catch up with REPL.PULL.
+var errLargeRound = errors.New("the round does not fit the memory")
 
 // receiver applies the rounds of one connection. It belongs to one goroutine.
 type receiver struct {
@@ -188,6 +194,9 @@ func (x *receiver) receive(ctx context.Context) error {
 
 	x.commit(committed)
 	if number == 0 {
+		if x.outgrowsMemory() {
+			return errLargeRound
+		}
 		x.noteTime(int64(news>>1), committed)
 		return x.acknowledge(x.acked) // the room changes on an idle node too
 	}
@@ -204,16 +213,29 @@ func (x *receiver) receive(ctx context.Context) error {
 	return nil
 }
 
+// outgrowsMemory reports whether the node should give up a round that is not whole yet, because that
+// has taken half of the spare memory. The first round after an absence has all that the node has
+// missed. A node that commits wait for has no choice.
+func (x *receiver) outgrowsMemory() bool {
+	size := x.size()
+	return size > smallRound && !x.r.o.Node.isNeeded() && int64(size) > x.r.o.Engine.SpareMemory()
+}
+
+// size returns the bytes of the frames that are not applied yet.
+func (x *receiver) size() (bytes int) {
+	for i := range x.parts {
+		bytes += len(x.parts[i].Raw)
+	}
+	return bytes
+}
+
 // apply applies a whole round, and acknowledges it when it is as safe as appendfsync says.
 func (x *receiver) apply(number uint64) error {
 	eng := x.r.o.Engine
 
 	// Readers must not see half a round. Locks keep them from an ordinary one. A large one would
 	// stop the event loops, so the server delays reads instead.
-	apply, size := x.applier.ApplyAtOnce, 0
-	for i := range x.parts {
-		size += len(x.parts[i].Raw)
-	}
+	apply, size := x.applier.ApplyAtOnce, x.size()
 	if size >= threshold.LargeRound || (size >= pacedRound && eng.Pacer().Paces()) {
 		x.setState(Torn)
 		if x.r.o.Node.ReadsEnded() {

@@ -277,7 +277,7 @@ func (s *roundSender) run(ctx context.Context) {
 }
 
 // sendRound sends all frames up to the end of a round. If these are many, they take several
-// messages, and only the last one names the round.
+// messages of about pullBytes, and only the last one names the round.
 func (s *roundSender) sendRound(next round, committed uint64) error {
 	l := &s.frames
 	for i, reader := range l.readers {
@@ -287,7 +287,7 @@ func (s *roundSender) sendRound(next round, committed uint64) error {
 		l.parts = l.parts[:0]
 		whole := true
 		for i, reader := range l.readers {
-			n, err := l.gather(i, reader.Cursor().Generation, pullBytes)
+			n, err := l.gather(i, reader.Cursor().Generation, pullBytes/len(l.readers))
 			if err != nil {
 				return err
 			}

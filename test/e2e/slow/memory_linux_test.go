@@ -132,10 +132,14 @@ func (s *storm) undoAndAsk() {
 	})
 }
 
-// peaksAreWithinTheLimit leaves out the program's own pages, which the kernel can take back.
+// anonymousPeakMB leaves out the program's own pages, which the kernel can take back.
+func anonymousPeakMB(t *testing.T, server *proc.Server) int {
+	return megabytes(t, server, "VmHWM") - megabytes(t, server, "RssFile")
+}
+
 func (s *storm) peaksAreWithinTheLimit() {
 	for _, server := range s.awake() {
-		if peak := megabytes(s.t, server, "VmHWM") - megabytes(s.t, server, "RssFile"); peak > tightLimitMB {
+		if peak := anonymousPeakMB(s.t, server); peak > tightLimitMB {
 			s.t.Fatalf("%s has taken %d MB", server.Addr, peak)
 		}
 	}

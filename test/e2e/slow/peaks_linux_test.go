@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/config"
+	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/slowdisk"
 	"github.com/kevydb/kevy/internal/testkit/tier"
@@ -63,6 +64,28 @@ func TestPeaksAtTheSizingRule(t *testing.T) {
 	}
 }
 
+// TestPeaksWhenANodeReturns has a full cache in a replica group. A node misses so many writes that
+// they would not fit its spare memory as one round, nor the primary's as one message.
+func TestPeaksWhenANodeReturns(t *testing.T) {
+	tier.Full(t)
+	tier.NoRace(t, "the race detector takes memory")
+	g := group.Start(t, group.Options{Flags: cacheFlags(16)})
+	primary := g.WaitInSync()
+	node, c := g.Others(primary)[0], cacheOn(t, primary.Process())
+	c.replaceKeys("first", 1000, false)
+
+	node.Stop()
+	c.writeKeys("missed", 5000, 110<<20, false)
+	node.Start()
+	g.WaitInSync()
+	for _, n := range g.Nodes {
+		peak := anonymousPeakMB(t, n.Process())
+		if t.Logf("node %s: %d of %d MB", n.Name, peak, cacheLimitMB()); peak > cacheLimitMB() {
+			t.Errorf("that is above the limit; %s is the primary, and %s has returned", primary.Name, node.Name)
+		}
+	}
+}
+
 // occupyCPUs keeps a thread busy for each CPU until the test ends.
 func occupyCPUs(t *testing.T) {
 	ctx := t.Context()
@@ -79,9 +102,8 @@ func occupyCPUs(t *testing.T) {
 type cache struct {
 	wire.Client
 
-	t       *testing.T
-	server  *proc.Server
-	limitMB int
+	t      *testing.T
+	server *proc.Server
 }
 
 func startCache(t *testing.T, shards int, slowDisk bool) *cache {
@@ -92,35 +114,46 @@ func startCache(t *testing.T, shards int, slowDisk bool) *cache {
 		dir = filepath.Join(disk.Path, "data")
 	}
 
-	c := &cache{t: t, limitMB: int(config.MemoryFor(int64(*maxmemoryMB)<<20) >> 20)}
-	server, err := proc.StartKevy(dir, "--shards", strconv.Itoa(shards), "--maxmemory-policy", "allkeys-lru",
-		"--maxmemory", fmt.Sprint(*maxmemoryMB, "mb"), "--memory-limit", fmt.Sprint(c.limitMB, "mb"))
+	server, err := proc.StartKevy(dir, cacheFlags(shards)...)
 	must(t, err)
-	c.connect(server)
-	return c
+	t.Cleanup(func() { must(t, server.Kill()) })
+	return cacheOn(t, server)
 }
 
-func (c *cache) connect(server *proc.Server) {
-	c.t.Cleanup(func() { must(c.t, server.Kill()) })
-	conn := wire.DialT(c.t, server.Addr)
+func cacheLimitMB() int { return int(config.MemoryFor(int64(*maxmemoryMB)<<20) >> 20) }
+
+func cacheFlags(shards int) []string {
+	return []string{
+		"--shards", strconv.Itoa(shards), "--maxmemory-policy", "allkeys-lru",
+		"--maxmemory", fmt.Sprint(*maxmemoryMB, "mb"), "--memory-limit", fmt.Sprint(cacheLimitMB(), "mb"),
+	}
+}
+
+func cacheOn(t *testing.T, server *proc.Server) *cache {
+	conn := wire.DialT(t, server.Addr)
 	conn.Timeout = wait.Limit
-	c.server, c.Client = server, conn.For(c.t)
+	return &cache{Client: conn.For(t), t: t, server: server}
 }
 
 // crashAndStart makes the server replay the log since its last snapshot.
 func (c *cache) crashAndStart() {
 	must(c.t, c.server.Kill())
-	c.connect(c.server.Again(c.t))
+	*c = *cacheOn(c.t, c.server.Again(c.t))
 }
 
-// replaceKeys writes new keys whose values add up to maxmemory. No write may be refused.
+// replaceKeys writes new keys whose values add up to maxmemory.
 func (c *cache) replaceKeys(prefix string, size int, duringSnapshots bool) {
+	c.writeKeys(prefix, size, *maxmemoryMB<<20, duringSnapshots)
+}
+
+// writeKeys writes new keys whose values add up to total bytes. No write may be refused.
+func (c *cache) writeKeys(prefix string, size, total int, duringSnapshots bool) {
 	const batch = 500
 	noise := make([]byte, 2<<20)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(noise)
 	text := hex.AppendEncode(nil, noise)
 
-	for first := 0; first*size < *maxmemoryMB<<20; first += batch {
+	for first := 0; first*size < total; first += batch {
 		var commands [][][]byte
 		for i := first; i < first+batch; i++ {
 			key := fmt.Appendf(nil, "%08x:%s", uint32(i)*2654435761, prefix)
@@ -161,8 +194,8 @@ func (c *cache) follow(primary *cache) {
 // checkPeak counts the program's own pages too, although the kernel can take them back.
 func (c *cache) checkPeak(who string) {
 	peak := megabytes(c.t, c.server, "VmHWM")
-	c.t.Logf("%s: %d of %d MB, and writes waited for %d ms", who, peak, c.limitMB, c.InfoInt("memory_wait_ms"))
-	if peak > c.limitMB {
+	c.t.Logf("%s: %d of %d MB, and writes waited for %d ms", who, peak, cacheLimitMB(), c.InfoInt("memory_wait_ms"))
+	if peak > cacheLimitMB() {
 		c.t.Errorf("%s is above the limit. Its log:\n%s", who, c.server.Log())
 	}
 }
