@@ -82,7 +82,7 @@ func (a *Applier) apply(parts []PrimaryFrames, atOnce bool) (err error) {
 	a.needed = a.Needed != nil && a.e.disk.Counting() && a.Needed()
 	defer func() { a.e.noteNeed(parts, err) }()
 	for i := range parts {
-		if err := a.enqueue(&parts[i]); err != nil {
+		if err := a.enqueue(&parts[i], parts[i+1:]); err != nil {
 			return err
 		}
 	}

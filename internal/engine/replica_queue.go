@@ -82,8 +82,8 @@ func (a *Applier) release(in *shardQueue) {
 	}
 }
 
-// enqueue adds a part after those that its shard has.
-func (a *Applier) enqueue(p *PrimaryFrames) error {
+// enqueue adds a part after those that its shard has. next are the parts that will follow at once.
+func (a *Applier) enqueue(p *PrimaryFrames, next []PrimaryFrames) error {
 	if p.Shard < 0 || p.Shard >= len(a.shards) {
 		return fmt.Errorf("engine: frames of shard %d of %d", p.Shard, len(a.shards))
 	}
@@ -101,10 +101,26 @@ func (a *Applier) enqueue(p *PrimaryFrames) error {
 	}
 	if len(last.Raw) == 0 {
 		last.Offset, last.Raw = p.Offset, p.Raw
-	} else {
-		last.Raw = longcopy.Append(last.Raw, p.Raw)
+		return nil
 	}
+
+	// A large round has many parts of a shard. Growing for each would take several times its size.
+	if len(p.Raw) > cap(last.Raw)-len(last.Raw) {
+		last.Raw = longcopy.Grow(last.Raw, runSize(p, next))
+	}
+	last.Raw = longcopy.Append(last.Raw, p.Raw)
 	return nil
+}
+
+// runSize returns the bytes of p and of those parts in next that continue it.
+func runSize(p *PrimaryFrames, next []PrimaryFrames) int {
+	size := len(p.Raw)
+	for i := range next {
+		if q := &next[i]; q.Shard == p.Shard && q.Generation.Generation == p.Generation.Generation {
+			size += len(q.Raw)
+		}
+	}
+	return size
 }
 
 // atFork reports whether the next thing that a shard has is a generation that the log does not have
