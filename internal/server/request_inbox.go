@@ -12,8 +12,8 @@ type inbox struct {
 	items []item
 	bytes int
 	spare []item // memory for the next items; owned by the loop
-	drain func() // session.drainInbox; kept here so that it is made only once
-	holds int    // the items stay here, where their limit applies: see holdSubscribers; owned by the loop
+	drain func() // session.drainUnlessHeld; kept here so that it is made only once
+	holds int    // see holdSubscribers and drainUnlessHeld; owned by the loop
 }
 
 func (b *inbox) empty() bool {
@@ -81,11 +81,19 @@ func (s *session) push(it item) {
 	}
 }
 
+// drainUnlessHeld leaves the items of a held subscriber in the inbox, where their limit applies. A
+// postponed command that runs meanwhile still takes them, because they come before its reply.
+func (s *session) drainUnlessHeld() {
+	if s.inbox.holds == 0 {
+		s.drainInbox()
+	}
+}
+
 // drainInbox appends the gathered items to the output. It runs on the loop. While a command of the
 // client runs elsewhere, the items wait for its reply: an invalidation must not arrive before the
 // value that it concerns.
 func (s *session) drainInbox() {
-	if s.jobRuns || s.claimed.Load() || s.inbox.holds > 0 {
+	if s.jobRuns || s.claimed.Load() {
 		return
 	}
 	b := &s.inbox

@@ -134,7 +134,7 @@ func (h handler) settle(l *loop, touched []*resp.Conn) {
 // its writes, and are on their way. Those for the subscribers of this loop can still be held.
 func (l *loop) holdSubscribers() {
 	for _, s := range l.srv.clients.all() {
-		if s.loop != l || !s.subs.Any() || (len(s.conn.W.Buf) == 0 && s.inbox.empty()) {
+		if s.loop != l || !s.mayHaveMessages() {
 			continue
 		}
 		s.conn.Hold()
@@ -142,10 +142,18 @@ func (l *loop) holdSubscribers() {
 		l.srv.eng.OnSafe(&l.turn, func(error) {
 			s.conn.Release(func() {
 				s.inbox.holds--
-				s.drainInbox()
+				s.drainUnlessHeld()
 			})
 		})
 	}
+}
+
+// mayHaveMessages reports whether messages may be about to leave. It runs on the loop.
+func (s *session) mayHaveMessages() bool {
+	if s.offLoop { // a goroutine owns the session, and may be changing its subscriptions
+		return !s.inbox.empty()
+	}
+	return s.subs.Any() && (len(s.conn.W.Buf) > 0 || !s.inbox.empty())
 }
 
 // waiting returns the sessions whose replies depend on the log.

@@ -162,6 +162,35 @@ func TestMessagesWaitForABlockedWrite(t *testing.T) {
 	s.wantReply(listeners[1], "*[message __keyevent@0__:set later]")
 }
 
+// A postponed command may run while its connection is held.
+func TestHeldMessagesPrecedeAPostponedUnsubscribe(t *testing.T) {
+	s := startStalling(t)
+	if s.reader.field("server", "multiplexing_api") != "epoll" {
+		t.Skip("each connection has a loop of its own")
+	}
+	listener := s.client()
+	listener.do("SUBSCRIBE c")
+	s.reader.want("CLIENT PAUSE 1000000 ALL", "+OK")
+	listener.send("UNSUBSCRIBE c")
+	wait.For(t, "the postponed command", func() bool { return s.blocked.Load() == 1 })
+
+	// As at the end of a pause, new commands run before the postponed ones.
+	s.setGate(gatePauseAll|gatePauseWrite, false)
+	stall := s.stall(faultfs.OpWriteAt)
+	writer := s.sendEach("SET k 1;PUBLISH c first")[0]
+	wait.For(t, "the write", stall.Met)
+	s.reader.want("PUBLISH c second", ":1")
+	s.reader.want("CLIENT UNPAUSE", "+OK")
+	wait.For(t, "the UNSUBSCRIBE", func() bool { return s.reader.do("PUBSUB NUMSUB c") == "*[c :0]" })
+	listener.silent()
+
+	stall.End()
+	s.wantReply(writer, "+OK")
+	s.wantReply(listener, "*[message c first]")
+	s.wantReply(listener, "*[message c second]")
+	s.wantReply(listener, "*[unsubscribe c :0]")
+}
+
 func TestReadsPassANewSegment(t *testing.T) {
 	s := startStalling(t, "log-segment-size", "1mb")
 	stall := s.stall(faultfs.OpSyncDir)

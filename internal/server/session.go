@@ -137,7 +137,7 @@ func newSession(srv *Server, c *resp.Conn, l *loop) *session {
 	c.W.Proto = srv.defaultProto()
 	s.subs = srv.hub.Of(s)
 	s.track = tracking.NewClient(s.id, s)
-	s.inbox.drain = s.drainInbox
+	s.inbox.drain = s.drainUnlessHeld
 	s.unread.Conn, s.unread.FD = s, c.FD()
 	s.pub.Info = clientinfo.Info{
 		ID: s.id, Addr: c.RemoteAddr(), LocalAddr: c.LocalAddr(), FD: c.FD(), Created: c.Created(),
