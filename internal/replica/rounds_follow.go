@@ -213,9 +213,10 @@ func (x *receiver) receive(ctx context.Context) error {
 	return nil
 }
 
-// outgrowsMemory reports whether the node should give up a round that is not whole yet, because that
-// has taken half of the spare memory. The first round after an absence has all that the node has
-// missed. A node that commits wait for has no choice.
+// outgrowsMemory reports whether the node should give up a round that is not whole yet, because
+// that has taken half of the spare memory. The first round after an absence has all that the node
+// has missed. A member of the in-sync set has no choice. Commits may already wait for a node that
+// is only joining, but not for longer than for any late one.
 func (x *receiver) outgrowsMemory() bool {
 	size := x.size()
 	return size > smallRound && !x.r.o.Node.isNeeded() && int64(size) > x.r.o.Engine.SpareMemory()
