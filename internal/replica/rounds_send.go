@@ -283,32 +283,40 @@ func (s *roundSender) sendRound(next round, committed uint64) error {
 	for i, reader := range l.readers {
 		reader.MoveEnd(next.ends[i])
 	}
-	for size := 0; ; {
-		l.parts = l.parts[:0]
-		whole := true
+
+	// A node joins the parts of a shard by copying them. So the parts stay large, and a message has
+	// only some of the shards.
+	l.parts = l.parts[:0]
+	size, unsent := 0, 0
+	for whole := false; !whole; {
+		whole = true
+		moved := false
 		for i, reader := range l.readers {
-			n, err := l.gather(i, reader.Cursor().Generation, pullBytes/len(l.readers))
+			if unsent >= min(pullBytes, longPart) { // a long part must leave before its reader moves
+				if err := s.send(0, committed); err != nil {
+					return err
+				}
+				l.parts, unsent = l.parts[:0], 0
+			}
+			before := len(l.parts)
+			n, err := l.gather(i, reader.Cursor().Generation, pullBytes)
 			if err != nil {
 				return err
 			}
-			size += n
-			whole = whole && reader.Cursor() == next.ends[i]
+			size, unsent = size+n, unsent+n
+			whole, moved = whole && reader.Cursor() == next.ends[i], moved || len(l.parts) > before
 		}
-		if whole {
-			s.rounds.mu.Lock()
-			s.to.underWay = append(s.to.underWay, next)
-			s.rounds.mu.Unlock()
-			s.sent.Store(next.number)
-			s.window.add(sentMessage{number: next.number, at: time.Now(), bytes: size})
-			return s.send(next.number, committed)
-		}
-		if len(l.parts) == 0 {
+		if !whole && !moved {
 			return fmt.Errorf("the log ends before round %d", next.number)
 		}
-		if err := s.send(0, committed); err != nil {
-			return err
-		}
 	}
+
+	s.rounds.mu.Lock()
+	s.to.underWay = append(s.to.underWay, next)
+	s.rounds.mu.Unlock()
+	s.sent.Store(next.number)
+	s.window.add(sentMessage{number: next.number, at: time.Now(), bytes: size})
+	return s.send(next.number, committed)
 }
 
 // send sends a message with the gathered parts. number is the round that they complete, or 0.
