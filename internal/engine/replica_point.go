@@ -42,9 +42,12 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // primaryPoint is the newest consistent point of the primary that the logs contain.
 type primaryPoint struct {
+	changing sync.Mutex // held while the file is written, and taken before mu
+	file     vfs.File   // nil if it is not open
+
+	// INFO takes mu, so nobody holds it while waiting for the disk. A change needs both locks.
 	mu    sync.Mutex
 	at    []log.Cursor  // nil if there is none; never changed in place
-	file  vfs.File      // nil if it is not open
 	moved chan struct{} // closed and set to nil when at changes; nil if nobody waits for that
 
 	reachedMS atomic.Int64 // see Engine.SetReached
@@ -73,8 +76,8 @@ func (e *Engine) RecordPrimaryPoint(at []log.Cursor) (held bool, err error) {
 		return false, nil
 	}
 	h := &e.primaryPoint
-	h.mu.Lock()
-	defer h.mu.Unlock()
+	h.changing.Lock()
+	defer h.changing.Unlock()
 
 	// The recorded point only moves forward.
 	if len(e.shards) == 1 || (h.at != nil && (slices.Equal(h.at, at) || !catalog.Precedes(e.Dir(), h.at, at))) {
@@ -98,12 +101,15 @@ func (e *Engine) written() []log.Cursor {
 
 // set records the point at, which may be nil.
 func (h *primaryPoint) set(at []log.Cursor) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
+	h.changing.Lock()
+	defer h.changing.Unlock()
 	h.setLocked(at)
 }
 
+// setLocked is set for a caller that holds changing.
 func (h *primaryPoint) setLocked(at []log.Cursor) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
 	h.at = at
 	if h.moved != nil {
 		close(h.moved)
@@ -115,8 +121,8 @@ func (h *primaryPoint) setLocked(at []log.Cursor) {
 // after an end, that end replaces it. A point that is not part of the log's history is forgotten.
 func (e *Engine) fitPrimaryPoint(to []log.Cursor) error {
 	h := &e.primaryPoint
-	h.mu.Lock()
-	defer h.mu.Unlock()
+	h.changing.Lock()
+	defer h.changing.Unlock()
 	fit := slices.Clone(h.at)
 	for i, c := range fit {
 		switch l := e.Dir().Log(i); {
@@ -142,7 +148,7 @@ func (e *Engine) removePoint() error {
 	return errors.Join(e.primaryPoint.close(), vfs.RemoveIfThere(e.fs, e.pointPath()))
 }
 
-// writePoint writes the file CUT. REQUIRES: primaryPoint.mu held.
+// writePoint writes the file CUT. REQUIRES: primaryPoint.changing held.
 func (e *Engine) writePoint(at []log.Cursor) (err error) {
 	h := &e.primaryPoint
 	if h.file == nil {

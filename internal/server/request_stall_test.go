@@ -2,14 +2,18 @@ package server
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wait"
+	"github.com/kevydb/kevy/internal/testkit/wire"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -189,6 +193,85 @@ func TestHeldMessagesPrecedeAPostponedUnsubscribe(t *testing.T) {
 	s.wantReply(listener, "*[message c first]")
 	s.wantReply(listener, "*[message c second]")
 	s.wantReply(listener, "*[unsubscribe c :0]")
+}
+
+// TestInfoPassesEveryCall holds the first call of each kind on each sort of file until a client has
+// its replies. So it finds a lock that requests share with any call to the disk.
+func TestInfoPassesEveryCall(t *testing.T) {
+	tier.Long(t)
+	for _, role := range []string{"primary", "replica", "node"} {
+		t.Run(role, func(t *testing.T) {
+			t.Parallel()
+			disk := faultfs.New(vfs.NewMem())
+			o := testOptions{fs: disk, set: map[string]string{"shards": "2", "loops": "1", "log-segment-size": "1mb"}}
+			s, primary := startAs(t, role, o)
+			writer, operator := primary.client(), s.client()
+
+			// The first write raises the data format, and others do wait for that.
+			writer.rewrite(1)
+			wait.For(t, "the newest format", func() bool { return s.eng.Dir().Format() == dataformat.Newest() })
+
+			var mu sync.Mutex
+			held := map[string]bool{}
+			disk.Inject(func(op faultfs.Op) error {
+				call := fmt.Sprint(op.Kind, " ", fileNumbers.ReplaceAllString(op.Path, ""))
+				mu.Lock()
+				known := held[call]
+				held[call] = true
+				mu.Unlock()
+				if !known && !t.Failed() {
+					if err := askWithoutKeys(s.addr); err != nil {
+						t.Errorf("during %s: %v", call, err)
+					}
+				}
+				return nil
+			})
+			defer disk.Inject(nil)
+
+			for range 2 { // the second snapshot replaces the first
+				writer.rewrite(40)
+				operator.do("SAVE")
+			}
+			wait.For(t, "an fsync", func() bool { return operator.field("persistence", "log_unsynced_seconds") == "0" })
+			mu.Lock()
+			defer mu.Unlock()
+			if len(held) < 10 {
+				t.Errorf("only these calls were held: %v", held)
+			}
+		})
+	}
+}
+
+var fileNumbers = regexp.MustCompile(`\d[0-9a-f]*`)
+
+// startAs returns a server in a role, and the primary. Only the former has o.fs.
+func startAs(t *testing.T, role string, o testOptions) (s, primary *testServer) {
+	if role == "node" {
+		g := startGroup(t, 2, o)
+		g.failOver(g.nodes[1], g.nodes[0])
+		return g.nodes[0].testServer, g.nodes[1].testServer
+	}
+	s = start(t, o)
+	if role == "primary" {
+		return s, s
+	}
+	o.fs = nil
+	primary = start(t, o)
+	c := s.client()
+	c.want("REPLICAOF "+strings.Replace(primary.addr, ":", " ", 1), "+OK")
+	wait.Match(t, "the link", "^up$", func() string { return c.field("replication", "master_link_status") })
+	return s, primary
+}
+
+func askWithoutKeys(addr string) error {
+	c, err := wire.Dial(addr)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	c.Timeout = wait.Limit
+	_, err = c.Pipeline([][][]byte{wire.Bytes("PING"), wire.Bytes("ROLE"), wire.Bytes("INFO", "everything")})
+	return err
 }
 
 func TestReadsPassANewSegment(t *testing.T) {
