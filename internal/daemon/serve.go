@@ -298,7 +298,7 @@ func serveOnce(
 		Config:   cfg, Engine: eng, Logger: logger, LogLevel: level, Version: build.version, Commit: build.commit,
 		Archive: shipping.status, SetArchive: shipping.configure, ArchiveKey: shipping.key, EarlierStarts: starts,
 		BeforeFsyncPolicy: g.beforeFsyncPolicy, Joining: g.joining, Auditor: auditor, Incidents: watcher,
-		Predecessor: after.retired,
+		Predecessor: after.retired, OnMemory: limitHeap,
 	})
 	if err == nil {
 		shipping.server.Store(srv)

@@ -29,6 +29,9 @@ func (srv *Server) economize() {
 			return
 		}
 		m := srv.system.Read()
+		if srv.opt.OnMemory != nil {
+			srv.opt.OnMemory(m)
+		}
 		if m.Low() {
 			srv.eng.ForgetHoles()
 		}
