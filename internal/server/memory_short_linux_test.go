@@ -1,7 +1,6 @@
 package server
 
 import (
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
@@ -20,16 +19,6 @@ import (
 
 // With this limit nothing is ever spare. So views may keep 1 MB, and clients may hold 8 MB.
 var nothingSpare = map[string]string{"memory-limit": "1mb"}
-
-// rewrite sets so many keys to 64 KB that compress badly.
-func (c *client) rewrite(keys int) {
-	c.t.Helper()
-	noise := make([]byte, 32<<10)
-	_, _ = rand.Read(noise) // never fails
-	for i := range keys {
-		c.want(fmt.Sprintf("SET k%d %x", i, noise), "+OK")
-	}
-}
 
 // holdSnapshot begins a snapshot that stands still at its first file, until proceed is called.
 func holdSnapshot(c *client, disk *faultfs.FS) (proceed func()) {

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"crypto/rand"
 	"fmt"
 	"regexp"
 	"slices"
@@ -239,6 +240,16 @@ func TestInfoPassesEveryCall(t *testing.T) {
 				t.Errorf("only these calls were held: %v", held)
 			}
 		})
+	}
+}
+
+// rewrite sets so many keys to 64 KB that compress badly.
+func (c *client) rewrite(keys int) {
+	c.t.Helper()
+	noise := make([]byte, 32<<10)
+	_, _ = rand.Read(noise) // never fails
+	for i := range keys {
+		c.want(fmt.Sprintf("SET k%d %x", i, noise), "+OK")
 	}
 }
 
