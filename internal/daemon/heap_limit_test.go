@@ -2,9 +2,12 @@ package daemon
 
 import (
 	"math"
+	"runtime"
+	"runtime/debug"
 	"testing"
 
 	"github.com/kevydb/kevy/internal/spare"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 func TestSoftLimit(t *testing.T) {
@@ -24,4 +27,21 @@ func TestSoftLimit(t *testing.T) {
 			t.Errorf("%s: %d MB, want %d", name, got/mb, c.want/mb)
 		}
 	}
+}
+
+// No reading comes while a script holds a shard, or after the server has stopped.
+func TestSoftLimitRisesWithoutAReading(t *testing.T) {
+	t.Setenv("GOMEMLIMIT", "")
+	limitHeap(spare.Reading{Limit: 1 << 20, Spare: -1 << 40})
+	defer limitHeap(spare.Reading{Spare: math.MaxInt64 / 2})
+
+	var live [][]byte
+	for range 2 {
+		live = append(live, make([]byte, 32<<20))
+		wait.For(t, "a limit above the live heap", func() bool {
+			runtime.GC()
+			return debug.SetMemoryLimit(-1) > readRuntimeMemory().needed
+		})
+	}
+	runtime.KeepAlive(live)
 }

@@ -68,7 +68,7 @@ type Options struct {
 	BeforeFsyncPolicy func(log.Policy) error
 	// Joining, if set, returns what a node waits for before it takes part in its group, or "".
 	Joining func() string
-	// OnMemory, if set, gets a reading of the memory each second.
+	// OnMemory, if set, gets a reading of the memory each second, or later while a shard is locked.
 	OnMemory func(spare.Reading)
 	// EarlierStarts are the times at which servers were started on the engine's directory, oldest
 	// first. PAST.INFO lists them.
