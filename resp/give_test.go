@@ -27,3 +27,18 @@ func TestGive(t *testing.T) {
 		t.Fatal("a small reply was not copied")
 	}
 }
+
+// TestGiveInPieces gives a header and two chunks in one turn, as a push to a replica does. They must
+// end in a buffer of a size that the next turn takes from the pool again.
+func TestGiveInPieces(t *testing.T) {
+	c := &Conn{t: &turn{sc: newScratch(0)}}
+	var want []byte
+	for i, size := range []int{20, 128 << 10, 128 << 10} {
+		piece := bytes.Repeat([]byte{byte(i)}, size)
+		want = append(want, piece...)
+		c.Give(append(TakeBuffer(size), piece...))
+	}
+	if !bytes.Equal(c.W.Buf, want) || cap(c.W.Buf) < 512<<10-slack {
+		t.Errorf("%d of %d bytes in a buffer of %d", len(c.W.Buf), len(want), cap(c.W.Buf))
+	}
+}

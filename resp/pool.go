@@ -146,6 +146,10 @@ func ReturnBuffer(b []byte) {
 func (c *Conn) Give(b []byte) {
 	switch {
 	case len(c.W.Buf) > 0 || len(b) < chunkSize:
+		if out := c.W.Buf; cap(out)-len(out) < len(b) && len(out)+len(b) > turnReplies {
+			c.W.Buf = grown(out, len(b))
+			c.t.sc.pool.put(out)
+		}
 		c.W.Buf = longcopy.Append(c.W.Buf, b)
 		ReturnBuffer(b)
 	default:
