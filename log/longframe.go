@@ -16,6 +16,7 @@ func (r *Reader) NextLong(least, most int) (frames *io.SectionReader, first Curs
 	s := &r.s
 	for h := []byte(nil); h == nil; {
 		if err := r.ready(); err != nil {
+			s.rest() // a primary has a reader for each shard of each replica, and most of them are idle
 			return nil, first, err
 		}
 		h, err = s.header()

@@ -463,6 +463,7 @@ func (r *Reader) extend() error {
 		r.s.end = end
 
 		// A consumer that keeps up needs no system call. The stream's buffer is empty here.
+		r.s.takeBuffer()
 		if n := end - r.s.pos; r.o.Feed && n <= firstReadSize && r.l.copyWritten(r.s.buf[:n], r.seg, r.s.pos) {
 			r.s.r, r.s.w = 0, int(n)
 		}

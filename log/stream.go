@@ -71,10 +71,7 @@ func (s *Stream) Position() int64 { return s.pos }
 
 // open places the stream on another region and keeps its buffer.
 func (s *Stream) open(src io.ReaderAt, name string, shard int, c Cursor, pos, end int64) {
-	if s.pooled == nil {
-		s.pooled = buffers.Get().(*[]byte)
-		s.buf = *s.pooled
-	}
+	s.takeBuffer()
 	if c.Generation != s.gen || s.seed == 0 {
 		s.gen, s.seed = c.Generation, frameSeed(shard, c.Generation)
 	}
@@ -84,13 +81,32 @@ func (s *Stream) open(src io.ReaderAt, name string, shard int, c Cursor, pos, en
 	s.ahead = max(s.ahead, firstReadSize)
 }
 
+func (s *Stream) takeBuffer() {
+	if s.pooled == nil {
+		s.pooled = buffers.Get().(*[]byte)
+		s.buf = *s.pooled
+	}
+}
+
+// rest gives the buffer back until the next read, unless it has unread bytes or is a larger one.
+func (s *Stream) rest() {
+	if s.r == s.w && len(s.buf) == bufferBytes {
+		s.returnBuffer()
+	}
+}
+
+func (s *Stream) returnBuffer() {
+	buffers.Put(s.pooled)
+	s.pooled, s.buf, s.whole = nil, nil, nil
+	s.r, s.w = 0, 0
+}
+
 // Close gives the buffer back. The stream and its frames can't be used afterwards.
 func (s *Stream) Close() {
 	if s.pooled != nil {
-		buffers.Put(s.pooled)
-		s.pooled, s.buf, s.src, s.whole = nil, nil, nil, nil
-		s.r, s.w = 0, 0
+		s.returnBuffer()
 	}
+	s.src = nil
 }
 
 // Cursor returns the cursor of the next frame.
@@ -245,6 +261,7 @@ func (s *Stream) fill(n int) error {
 	if have >= n {
 		return nil
 	}
+	s.takeBuffer()
 	buf := s.buf
 	if n > len(buf) || len(buf) > keepBytes {
 		buf = s.sized(n)

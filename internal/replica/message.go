@@ -50,10 +50,11 @@ func (s *sender) writeShortParts(w Output) error {
 
 		// Frames that fill chunks of their own, as while a replica catches up, skip the copy into w.
 		var err error
-		if p.long != nil || len(p.raw) < chunkBytes || cap(p.raw) > maxPiece {
+		if p.long != nil || len(p.raw) < chunkBytes {
 			err = p.writeFrames(w)
 		} else if err = s.flush(0); err == nil {
 			err = s.writeChunks(p.raw, 0)
+			p.release()
 		}
 		if err != nil {
 			return err

@@ -19,9 +19,9 @@ import (
 type part struct {
 	shard  int
 	gen    log.Lineage
-	offset uint64 // of the first frame
-	next   uint64 // offset after the last frame
-	raw    []byte
+	offset uint64            // of the first frame
+	next   uint64            // offset after the last frame
+	raw    []byte            // from resp.TakeBuffer
 	long   *io.SectionReader // further frames, which stay in the log's file until they are sent, or nil
 }
 
@@ -254,7 +254,7 @@ func (l *Link) gather(i int, at uint64, most int) (size int, err error) {
 		}
 
 		p := &l.parts[len(l.parts)-1]
-		p.raw = longcopy.Append(p.raw, raw)
+		p.addFrames(raw, most-size)
 		p.next = r.Cursor().Offset
 		size += len(raw)
 		if long != nil { // the reader must stay where it is until they are sent
@@ -292,18 +292,29 @@ func (l *Link) beginPart(shard int, after uint64, c log.Cursor) {
 	for _, g := range l.dir.Lineage(shard) {
 		switch {
 		case g.Generation == c.Generation:
-			l.add(part{shard: shard, gen: g, offset: c.Offset, next: c.Offset})
+			l.parts = append(l.parts, part{shard: shard, gen: g, offset: c.Offset, next: c.Offset})
 		case after < g.Generation && g.Generation < c.Generation:
-			l.add(part{shard: shard, gen: g})
+			l.parts = append(l.parts, part{shard: shard, gen: g})
 		}
 	}
 }
 
-func (l *Link) add(p part) {
-	if n := len(l.parts); n < cap(l.parts) {
-		p.raw = l.parts[:n+1][n].raw[:0] // reuse the memory of an earlier reply
+// addFrames copies frames into a part, which will grow by about left bytes at most.
+func (p *part) addFrames(raw []byte, left int) {
+	if need := len(p.raw) + len(raw); need > cap(p.raw) {
+		ahead := min(4*len(p.raw), len(p.raw)+left+left/8)
+		larger := longcopy.Append(resp.TakeBuffer(max(need, ahead)), p.raw)
+		resp.ReturnBuffer(p.raw)
+		p.raw = larger
 	}
-	l.parts = append(l.parts, p)
+	p.raw = longcopy.Append(p.raw, raw)
+}
+
+// release returns the memory of a part that has been written. A link that kept it would in time
+// have room for a whole message in each of its parts.
+func (p *part) release() {
+	resp.ReturnBuffer(p.raw)
+	p.raw = nil
 }
 
 // wait waits until a shard has new frames, or moved says that there is a newer consistent point. It
@@ -417,10 +428,8 @@ func (p *part) size() int {
 
 // writeFrames writes the frames of a part, once.
 func (p *part) writeFrames(w Output) error {
+	defer p.release()
 	raw, left := p.raw, p.size()
-	if cap(raw) > maxPiece { // one huge group must not hold memory for good
-		p.raw = nil
-	}
 	if p.long == nil && left < longPart {
 		w.Buf = longcopy.Append(w.Buf, raw)
 		return nil

@@ -82,7 +82,8 @@ func TestMessage(t *testing.T) {
 		var sent []byte
 		s := sender{known: make([]shardState, 2), write: func(b []byte) error { sent = append(sent, b...); return nil }}
 		s.compress.Store(compress)
-		s.frames.parts = []part{{shard: 1, gen: gen, offset: 4, next: 6}, {shard: 1, gen: gen, offset: 6, next: 9, raw: long}}
+		s.frames.parts = []part{{shard: 1, gen: gen, offset: 4, next: 6}, {shard: 1, gen: gen, offset: 6, next: 9}}
+		s.frames.parts[1].addFrames(long, 0)
 		err := s.sendParts([3]uint64{1, 2, 3}, appendCursors(nil, tails, ends))
 		if err != nil || compress != (len(sent) < 1000) {
 			t.Fatal(len(sent), err)
