@@ -157,9 +157,8 @@ func (m *filterMaker) addStored(c Cursor, frame []byte) {
 
 // keyIndex has the filters of one shard's log. Safe for concurrent use.
 type keyIndex struct {
+	mu   sync.Mutex
 	most int // how many filters it may have
-
-	mu sync.Mutex
 	// filters is in the order of the log. Its elements never change, so readers use a copy of the
 	// slice without the lock.
 	filters []keyFilter
@@ -173,6 +172,15 @@ func (x *keyIndex) append(f keyFilter) {
 		x.filters = slices.Clone(x.filters[1+x.most/16:])
 	}
 	x.filters = append(x.filters, f)
+}
+
+// resize sets how many filters the index may have, and drops the oldest ones beyond that.
+func (x *keyIndex) resize(most int) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.most = most; len(x.filters) > most {
+		x.filters = slices.Clone(x.filters[len(x.filters)-most:])
+	}
 }
 
 // prepend adds the filters of older runs, as far as there is room. It reports whether room is left.

@@ -130,6 +130,25 @@ func TestKeyIndex(t *testing.T) {
 	check("sealed")
 }
 
+// TestKeyIndexShrinks: a shrunk index keeps its newest filters, and may grow again later.
+func TestKeyIndexShrinks(t *testing.T) {
+	d, _ := mustOpen(t, testOptions(vfs.NewMem()))
+	k := &keyed{t: t, l: d.Log(0)}
+	x := &k.l.keys
+	k.write(120)
+	usual, newest := x.most, x.filters[len(x.filters)-1]
+	x.prepend(make([]keyFilter, usual))
+
+	d.ShrinkCache(true)
+	if n := len(x.filters); n != usual/smallShare || x.filters[n-1] != newest {
+		t.Errorf("%d of %d filters are left, up to %+v", n, usual, x.filters[n-1])
+	}
+	k.read("with a shrunk index")
+	if d.ShrinkCache(false); x.most != usual {
+		t.Errorf("room for %d filters, and %d before", x.most, usual)
+	}
+}
+
 // TestKeyIndexIsBounded: the index drops its oldest filters, and their frames are read again.
 func TestKeyIndexIsBounded(t *testing.T) {
 	d, _ := mustOpen(t, testOptions(vfs.NewMem()))

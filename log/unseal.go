@@ -350,9 +350,18 @@ func (x *chunkCache) trim() {
 // smallShare is how many times less a shrunk cache keeps.
 const smallShare = 4
 
-// ShrinkCache makes the cache of sealed segments keep a quarter of its usual 32 MB, or all of it
-// again. It is for a program that is short of memory: readers then decode more often.
+// ShrinkCache makes the cache of sealed segments and the index of keys keep a quarter of their usual
+// 32 MB each, or all of it again. It is for a program that is short of memory: readers then read
+// and decode more.
 func (d *Dir) ShrinkCache(small bool) {
+	filters := maxFilters
+	if small {
+		filters /= smallShare
+	}
+	for _, l := range d.logs {
+		l.keys.resize(filters / len(d.logs))
+	}
+
 	x := &d.cache
 	x.matches.shrink(small)
 	x.mu.Lock()

@@ -20,7 +20,7 @@ func (srv *Server) paceWrites() {
 
 // economize gives up memory that only saves CPU time while memory is short, until the server stops.
 // That is the holes that wait for the next snapshot, and the caches for readers of the log. These
-// take up to 60 MB, which is half of what the sizing rule leaves a server of 200 MB.
+// take up to 90 MB, which is most of what the sizing rule leaves a server of 200 MB.
 func (srv *Server) economize() {
 	for small := false; ; {
 		select {
