@@ -97,7 +97,8 @@ func (s *Stream) rest() {
 
 func (s *Stream) returnBuffer() {
 	buffers.Put(s.pooled)
-	s.pooled, s.buf, s.whole = nil, nil, nil
+	s.pooled = nil
+	s.buf, s.whole = nil, nil
 	s.r, s.w = 0, 0
 }
 

@@ -350,9 +350,9 @@ func (x *chunkCache) trim() {
 // smallShare is how many times less a shrunk cache keeps.
 const smallShare = 4
 
-// ShrinkCache makes the cache of sealed segments and the index of keys keep a quarter of their usual
-// 32 MB each, or all of it again. It is for a program that is short of memory: readers then read
-// and decode more.
+// ShrinkCache makes the cache of sealed segments and the index of keys keep a quarter of their
+// usual 32 MB each, or all of it again. It is for a program that is short of memory: readers then
+// read and decode more.
 func (d *Dir) ShrinkCache(small bool) {
 	filters := maxFilters
 	if small {

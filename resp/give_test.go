@@ -28,8 +28,8 @@ func TestGive(t *testing.T) {
 	}
 }
 
-// TestGiveInPieces gives a header and two chunks in one turn, as a push to a replica does. They must
-// end in a buffer of a size that the next turn takes from the pool again.
+// TestGiveInPieces gives a header and two chunks in one turn, as a push to a replica does. They
+// must end in a buffer of a size that the next turn takes from the pool again.
 func TestGiveInPieces(t *testing.T) {
 	c := &Conn{t: &turn{sc: newScratch(0)}}
 	var want []byte
