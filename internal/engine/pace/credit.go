@@ -44,6 +44,12 @@ type balance struct {
 	needed int64 // a limit at which no write would wait for the reader
 }
 
+// overdrawn reports whether no memory is spare, and writers are deep in debt. That shows that the
+// pauses of a node's link are too short.
+func (b balance) overdrawn(m spare.Reading) bool {
+	return m.Spare < 0 && b.credit < -leastRoom(m.Limit)
+}
+
 // settle charges what the keyspaces have grown by since the last look, and pays for the reader's
 // progress.
 func (r *Reader) settle(shards []Shard, m spare.Reading) balance {

@@ -29,5 +29,7 @@
 //
 // A replica's writer is its link, which pauses between two batches, also within a long reply or
 // round. The pause is short in a replica group, because commits wait for the members. If it does
-// not suffice, the node gives its snapshot up, and tries again later.
+// not suffice, the node gives its snapshot up, and tries again later. Until the views are closed,
+// or if this snapshot must finish, the pauses are long: it is better to leave the in-sync set than
+// to be killed.
 package pace

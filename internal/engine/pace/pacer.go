@@ -23,6 +23,9 @@ const (
 	doubtfulAfter = 200 * time.Millisecond
 	stalledAfter  = time.Second
 
+	// overdrawnPause is added to a writer's longest pause while it takes from the reserve.
+	overdrawnPause = time.Second
+
 	warnEvery = time.Minute
 )
 
@@ -37,6 +40,7 @@ type Pacer struct {
 	readers []*Reader
 
 	opens                 atomic.Pointer[chan struct{}] // nil unless writes wait; closed when they go on
+	overdrawn             atomic.Bool                   // see balance.overdrawn
 	waits, waited, needed atomic.Int64                  // see Status
 
 	running  sync.Mutex // held by Run, which owns the rest
@@ -80,15 +84,25 @@ func (p *Pacer) Paces() bool {
 // CountWait counts a write that the host has postponed.
 func (p *Pacer) CountWait() { p.waits.Add(1) }
 
-// Pause returns when writes may go on, or after the longest wait. It is for a writer with a
-// goroutine of its own. REQUIRES: no shard lock is held.
+// Pause returns when writes may go on, or after the longest wait. If such waits have not sufficed,
+// it takes up to a second more. It is for a writer with a goroutine of its own.
+//
+// REQUIRES: no shard lock is held.
 func (p *Pacer) Pause(longest time.Duration) {
-	if opens := p.opens.Load(); opens != nil {
-		p.CountWait()
+	opens := p.opens.Load()
+	if opens == nil {
+		return
+	}
+	p.CountWait()
+	wait := func(d time.Duration) {
 		select {
 		case <-*opens:
-		case <-time.After(longest):
+		case <-time.After(d):
 		}
+	}
+	wait(longest)
+	if p.overdrawn.Load() {
+		wait(overdrawnPause)
 	}
 }
 
@@ -137,15 +151,17 @@ func (p *Pacer) look(h Host, now time.Time) time.Duration {
 	}
 
 	shards, m := p.measure(), h.Read()
-	credit := int64(math.MaxInt64)
+	credit, overdrawn := int64(math.MaxInt64), false
 	p.cause = cause{limit: m.Limit}
 	for _, r := range readers {
 		b := r.settle(shards, m)
 		credit = min(credit, b.credit)
 		if p.awaits(r, b, m, now) {
 			p.cause.what, p.cause.needed = r.job.What, max(p.cause.needed, b.needed)
+			overdrawn = overdrawn || b.overdrawn(m)
 		}
 	}
+	p.overdrawn.Store(overdrawn)
 	p.hold(h, p.cause.needed > 0)
 	return max(time.Duration(min(credit/fastestGrowth, longestLook.Microseconds()))*time.Microsecond, shortestLook)
 }
@@ -155,7 +171,9 @@ func (p *Pacer) awaits(r *Reader, b balance, m spare.Reading, now time.Time) boo
 	if b.low {
 		r.hurried.Store(true)
 	}
-	if b.credit >= 0 || r.GivenUp() {
+
+	// A snapshot that was given up keeps its views until it notices, which a slow disk can delay.
+	if b.credit >= 0 || (r.GivenUp() && !r.job.Optional) {
 		return false
 	}
 
@@ -169,8 +187,7 @@ func (p *Pacer) awaits(r *Reader, b balance, m spare.Reading, now time.Time) boo
 		return false
 	}
 
-	// So much debt shows that the pauses of a node's link are too short.
-	if r.job.Optional && m.Spare < 0 && b.credit < -leastRoom(m.Limit) {
+	if r.job.Optional && b.overdrawn(m) {
 		r.givenUp.Store(true)
 	}
 	return true

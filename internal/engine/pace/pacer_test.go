@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/kevydb/kevy/internal/spare"
@@ -222,21 +223,38 @@ func TestClientThatStopsReading(t *testing.T) {
 	}
 }
 
-// A node's link continues after a short pause, whatever the pacer says.
+// A node's link continues after a short pause, until that has used up the spare memory. Here the
+// snapshot waits for its disk, so it neither advances nor notices that it was given up.
 func TestNodeGivesUp(t *testing.T) {
+	const short = 50 * time.Millisecond
 	for _, optional := range []bool{false, true} {
-		m := newModel(2, 375*mb)
-		r := m.Begin(Job{Keys: 100, Optional: optional})
-		for m.step(0); m.read().Spare >= 0; m.step(shortestLook) {
-			if r.GivenUp() {
-				t.Fatalf("given up with %d MB spare", m.read().Spare/mb)
+		synctest.Test(t, func(t *testing.T) {
+			m := newModel(2, 375*mb)
+			pause := func() time.Duration {
+				began := time.Now()
+				m.Pause(short)
+				return time.Since(began)
 			}
-			m.Pause(0)
-			m.holds = false
-			m.write(r, mb, true)
-		}
-		if r.GivenUp() != optional || m.Status().Waits == 0 {
-			t.Errorf("optional: %t, given up: %t, %+v", optional, r.GivenUp(), m.Status())
-		}
+
+			r := m.Begin(Job{Keys: 100, Optional: optional})
+			for m.step(0); m.read().Spare >= 0; m.step(shortestLook) {
+				if took := pause(); r.GivenUp() || took > short {
+					t.Fatalf("with %d MB spare: given up: %t, a pause of %v", m.read().Spare/mb, r.GivenUp(), took)
+				}
+				m.holds = false
+				m.write(r, mb, true)
+			}
+			if r.GivenUp() != optional || m.Status().Waits == 0 {
+				t.Errorf("optional: %t, given up: %t, %+v", optional, r.GivenUp(), m.Status())
+			}
+
+			if m.step(shortestLook); pause() < time.Second {
+				t.Errorf("optional: %t: the link goes on into the reserve", optional)
+			}
+			r.End()
+			if m.step(shortestLook); pause() > 0 {
+				t.Errorf("optional: %t: the link pauses after the snapshot", optional)
+			}
+		})
 	}
 }
