@@ -46,6 +46,8 @@ type Image struct {
 	Done func(shard int)
 	// Pace, if set, hears of the progress, and says when memory is short.
 	Pace *pace.Reader
+	// Approve, if set, is called when the files are written. After an error they are discarded.
+	Approve func() error
 }
 
 // Keys returns the number of keys in the image.
@@ -126,7 +128,10 @@ func (w *Writer) Write(dir *log.Dir, img *Image) (snapshot.Set, error) {
 		Shards: len(img.Views), Set: id, TimeMS: set.TimeMS, HashSeed: dir.HashSeed(),
 		Databases: set.Databases, Marker: set.Marker,
 	}
-	if set.Shards, err = w.writeShards(tmp, header, img); err == nil {
+	if set.Shards, err = w.writeShards(tmp, header, img); err == nil && img.Approve != nil {
+		err = img.Approve()
+	}
+	if err == nil {
 		err = w.anchor(tmp, &set, dir)
 	}
 	if err != nil {

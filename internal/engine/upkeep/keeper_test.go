@@ -49,7 +49,7 @@ func TestUncommittedStateIsSavedOnlyForANode(t *testing.T) {
 	s.groupErr = errUncommitted
 	err := k.Snapshots.Save()
 	st := k.Snapshots.Status()
-	if err != errUncommitted || st.Sets != 0 || st.RetryMS <= s.Now() || st.ByKind[SaveData].Failures != 0 {
+	if !s.IsUncommitted(err) || st.Sets != 0 || st.RetryMS <= s.Now() || st.ByKind[SaveData].Failures != 0 {
 		t.Errorf("want no set, a backoff, and no failure that stops writes: %v, %+v", err, st)
 	}
 

@@ -141,7 +141,7 @@ func (sn *Snapshotter) begin(kind SaveKind, mode lockMode) error {
 	})
 }
 
-// save writes a set and records the result. With committed, it writes only a committed state.
+// save writes a set and records the result. With committed, it publishes only a committed state.
 // REQUIRES: begin has succeeded.
 func (sn *Snapshotter) save(committed bool) error {
 	set, err := sn.writeSetSafely(committed)
@@ -185,10 +185,13 @@ func (sn *Snapshotter) writeSet(committed bool) (set snapshot.Set, err error) {
 	}
 	f.Pace = sn.opt.Pacer.Begin(pace.Job{What: "snapshot", Keys: f.Keys(), Optional: sn.mayGiveUp()})
 	defer f.Pace.End()
+
+	// The files are written while the commit is awaited. On a node, the commit needs the rest of a
+	// round, which can make the views keep more memory than there is.
 	if committed {
-		if err := sn.store.AwaitCommit(); err != nil {
-			return set, err
-		}
+		commit := make(chan error, 1)
+		go func() { commit <- sn.store.AwaitCommit() }()
+		f.Approve = func() error { return <-commit }
 	}
 
 	sn.status.update(func(s *Status) { s.KeysTotal = int64(f.Keys()) })

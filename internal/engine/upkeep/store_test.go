@@ -22,6 +22,8 @@ type fakeStore struct {
 	state    State
 	usage    Usage
 	groupErr error
+	commit   chan error // if set, AwaitCommit waits for it
+	closed   chan int   // if set, it gets the shard of each view that is closed
 	free     int64
 }
 
@@ -32,10 +34,16 @@ func (s *fakeStore) TakeFlush() int64                      { return 0 }
 func (s *fakeStore) Usage() Usage                          { return s.usage }
 func (s *fakeStore) EndSegments() error                    { return s.Log.EndSegments() }
 func (s *fakeStore) Resume(next *log.Dir, _ *log.Recovery) { s.Log = next }
-func (s *fakeStore) AwaitCommit() error                    { return s.groupErr }
-func (s *fakeStore) IsUncommitted(err error) bool          { return err == errUncommitted }
+func (s *fakeStore) IsUncommitted(err error) bool          { return errors.Is(err, errUncommitted) }
 func (s *fakeStore) PrimaryPoint() ([]log.Cursor, error)   { return s.Tails(), nil }
 func (s *fakeStore) ConfirmPrimary() error                 { return s.groupErr }
+
+func (s *fakeStore) AwaitCommit() error {
+	if s.commit != nil {
+		return <-s.commit
+	}
+	return s.groupErr
+}
 
 func (s *fakeStore) Capture() *Frozen {
 	img := s.Image()
@@ -44,6 +52,9 @@ func (s *fakeStore) Capture() *Frozen {
 		Saved: func() { s.usage = Usage{} },
 		Close: func(shard int) time.Duration {
 			img.Views[shard].Close()
+			if s.closed != nil {
+				s.closed <- shard
+			}
 			return 0
 		},
 	}
