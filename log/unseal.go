@@ -351,8 +351,8 @@ func (x *chunkCache) trim() {
 const smallShare = 4
 
 // ShrinkCache makes the cache of sealed segments and the index of keys keep a quarter of their
-// usual 32 MB each, or all of it again. It is for a program that is short of memory: readers then
-// read and decode more.
+// usual 32 MB each, or lets them grow to that again. It is for a program that is short of memory:
+// readers then read and decode more. What the index has dropped is not rebuilt.
 func (d *Dir) ShrinkCache(small bool) {
 	filters := maxFilters
 	if small {

@@ -8,7 +8,7 @@ import (
 // The longest pauses between two batches, while a snapshot has taken the spare memory. The commits
 // of a replica group wait for its members, and a member that is 5 seconds behind is removed. A
 // large round has over a hundred batches, so its pauses get shorter once it is late. They still
-// let the pacer look, and give the snapshot up.
+// let the pacer look, and give the snapshot up. Pacer.Pause adds a second if they don't suffice.
 const (
 	replicaMemoryPause = time.Second
 	nodeMemoryPause    = 50 * time.Millisecond

@@ -46,8 +46,28 @@ type Image struct {
 	Done func(shard int)
 	// Pace, if set, hears of the progress, and says when memory is short.
 	Pace *pace.Reader
-	// Approve, if set, is called when the files are written. After an error they are discarded.
-	Approve func() error
+	// Approval, if set, gets one result, for which it has room. The set is published only after nil.
+	// An error ends the writing at once.
+	Approval <-chan error
+}
+
+// awaitApproval returns the result of Approval, once.
+func (img *Image) awaitApproval() (err error) {
+	if img.Approval != nil {
+		err, img.Approval = <-img.Approval, nil
+	}
+	return err
+}
+
+// stopped returns the reason why no more of the image should be written, or nil.
+func (img *Image) stopped() error {
+	switch {
+	case img.Pace.GivenUp():
+		return ErrGivenUp
+	case len(img.Approval) > 0:
+		return img.awaitApproval()
+	}
+	return nil
 }
 
 // Keys returns the number of keys in the image.
@@ -128,8 +148,8 @@ func (w *Writer) Write(dir *log.Dir, img *Image) (snapshot.Set, error) {
 		Shards: len(img.Views), Set: id, TimeMS: set.TimeMS, HashSeed: dir.HashSeed(),
 		Databases: set.Databases, Marker: set.Marker,
 	}
-	if set.Shards, err = w.writeShards(tmp, header, img); err == nil && img.Approve != nil {
-		err = img.Approve()
+	if set.Shards, err = w.writeShards(tmp, header, img); err == nil {
+		err = img.awaitApproval()
 	}
 	if err == nil {
 		err = w.anchor(tmp, &set, dir)
@@ -153,9 +173,9 @@ func (w *Writer) nextID(data string, timeMS int64) (uint64, error) {
 
 // writeShards writes a file for each shard into tmp. h has what their headers share.
 func (w *Writer) writeShards(tmp string, h snapshot.Header, img *Image) (shards []snapshot.ShardSet, err error) {
-	for i, v := range img.Views {
+	for i := range img.Views {
 		h.Shard, h.Cursor = i, img.Cursors[i]
-		info, err := w.writeShard(snapshot.ShardPath(tmp, i), h, v, img.Pace)
+		info, err := w.writeShard(snapshot.ShardPath(tmp, i), h, img)
 		img.Pace.Release(i)
 		if img.Done != nil {
 			img.Done(i)
@@ -172,15 +192,14 @@ func (w *Writer) writeShards(tmp string, h snapshot.Header, img *Image) (shards 
 }
 
 // writeShard writes the file of one shard, at low priority unless the set is in a hurry.
-func (w *Writer) writeShard(name string, h snapshot.Header, v keyspaces.Views, r *pace.Reader) (
-	info snapshot.Info, err error,
-) {
+func (w *Writer) writeShard(name string, h snapshot.Header, img *Image) (info snapshot.Info, err error) {
+	v, r := img.Views[h.Shard], img.Pace
 	if !w.InMemory && !r.Hurried() {
 		// Only a privileged thread can get its priority back. So the file begins again on another
 		// thread, unless most of it is written.
 		before := w.keys.Load()
 		background.Run(func(giveWay func()) {
-			info, err = snapshot.WriteShard(w.FS, name, h, w.source(v, r, func() error {
+			info, err = snapshot.WriteShard(w.FS, name, h, w.source(v, img, func() error {
 				if !r.Hurried() {
 					giveWay()
 				} else if w.keys.Load()-before < int64(v.Keys()/2) {
@@ -194,7 +213,7 @@ func (w *Writer) writeShard(name string, h snapshot.Header, v keyspaces.Views, r
 		}
 		r.Repeat(int(w.keys.Swap(before) - before))
 	}
-	return snapshot.WriteShard(w.FS, name, h, w.source(v, r, func() error { return nil }))
+	return snapshot.WriteShard(w.FS, name, h, w.source(v, img, func() error { return nil }))
 }
 
 // anchor ties a set to its log. The cursors must not name frames that a power loss could remove.
@@ -214,8 +233,8 @@ func (w *Writer) anchor(tmp string, set *snapshot.Set, dir *log.Dir) error {
 const giveWayEvery = 16
 
 // source emits the effects that rebuild the marker and the keys of a view. It stops with an error
-// after Close, or with that of giveWay.
-func (w *Writer) source(v keyspaces.Views, r *pace.Reader, giveWay func() error) snapshot.Source {
+// after Close, or with that of giveWay or Image.stopped.
+func (w *Writer) source(v keyspaces.Views, img *Image, giveWay func() error) snapshot.Source {
 	return func(emit func(*effect.Effect) error, done func() error) (err error) {
 		if m := v[0].Marker(); m != nil {
 			ef := effect.OfMarker(m)
@@ -233,14 +252,14 @@ func (w *Writer) source(v keyspaces.Views, r *pace.Reader, giveWay func() error)
 			}
 			if err = emit(ef); err == nil && last {
 				w.keys.Add(1)
-				r.Advance()
+				img.Pace.Advance()
 				err = done()
 			}
 			if err == nil && w.Closed() {
 				err = ErrClosed
 			}
-			if err == nil && r.GivenUp() {
-				err = ErrGivenUp
+			if err == nil {
+				err = img.stopped()
 			}
 			return err == nil
 		}))

@@ -142,3 +142,18 @@ func TestGivenUpSetLeavesNoFiles(t *testing.T) {
 		t.Errorf("got %v; unfinished sets %v, published ones %v", got, left, s.Sets())
 	}
 }
+
+// A primary that was deposed must not finish a set that it can't publish, because its rewind waits.
+func TestRefusalEndsTheWriting(t *testing.T) {
+	s := storetest.New(t).Open(log.Open)
+	for i := range 100 {
+		s.Set(strconv.Itoa(i), "v")
+	}
+	refused, approval := errors.New("not committed"), make(chan error, 1)
+	approval <- refused
+	w, img := s.Writer(), s.Image()
+	img.Approval = approval
+	if _, err := w.Write(s.Log, img); !errors.Is(err, refused) || w.KeysWritten() > 1 || len(s.Sets()) > 0 {
+		t.Errorf("%v after %d keys, with the sets %v", err, w.KeysWritten(), s.Sets())
+	}
+}

@@ -191,7 +191,7 @@ func (sn *Snapshotter) writeSet(committed bool) (set snapshot.Set, err error) {
 	if committed {
 		commit := make(chan error, 1)
 		go func() { commit <- sn.store.AwaitCommit() }()
-		f.Approve = func() error { return <-commit }
+		f.Approval = commit
 	}
 
 	sn.status.update(func(s *Status) { s.KeysTotal = int64(f.Keys()) })
