@@ -17,6 +17,7 @@ import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/snapshot"
 )
 
@@ -472,13 +473,14 @@ func (l *Link) open(o *Offer) error {
 }
 
 // Fetch answers REPL.FETCH. args are the shard, the position and the greatest number of bytes.
-func (l *Link) Fetch(args [][]byte) ([]byte, error) {
+// After an error, w is as it was.
+func (l *Link) Fetch(args [][]byte, w *resp.Writer) error {
 	n, err := uints(args)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if n[0] >= uint64(len(l.files)) {
-		return nil, fmt.Errorf("ERR REPL.FETCH of shard %d: %d files are offered", n[0], len(l.files))
+		return fmt.Errorf("ERR REPL.FETCH of shard %d: %d files are offered", n[0], len(l.files))
 	}
 
 	// The position comes from the replica, which may have kept a part of the file from an earlier
@@ -486,15 +488,20 @@ func (l *Link) Fetch(args [][]byte) ([]byte, error) {
 	f := l.files[n[0]]
 	size, err := f.Size()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if n[1] > uint64(size) {
-		return nil, fmt.Errorf("ERR REPL.FETCH at %d of %d bytes", n[1], size)
+		return fmt.Errorf("ERR REPL.FETCH at %d of %d bytes", n[1], size)
 	}
 
-	b := make([]byte, min(n[2], maxPiece, uint64(size)-n[1]))
-	if m, err := f.ReadAt(b, int64(n[1])); m < len(b) { // at most size
-		return nil, fmt.Errorf("ERR reading the snapshot: %w", err)
+	// A fresh set is fetched just when its views have used up the spare memory. So the piece is read
+	// straight into a pooled reply, and leaves no garbage.
+	count := int(min(n[2], maxPiece, uint64(size)-n[1]))
+	head := fmt.Sprintf("%s$%d\r\n", w.Buf, count)
+	reply := append(resp.TakeBuffer(len(head)+count+2), head...)[:len(head)+count]
+	if read, err := f.ReadAt(reply[len(head):], int64(n[1])); read < count {
+		return fmt.Errorf("ERR reading the snapshot: %w", err)
 	}
-	return b, nil
+	w.Buf = append(reply, "\r\n"...)
+	return nil
 }

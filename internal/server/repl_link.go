@@ -21,7 +21,11 @@ func replSnapshotCommand(s *session, args [][]byte) {
 
 func replFetchCommand(s *session, args [][]byte) {
 	args = longcopy.CloneArgs(args)
-	s.onLink(func(w *resp.Writer, k *replica.Link) { replyDocument(w)(k.Fetch(args[1:])) })
+	s.onLink(func(w *resp.Writer, k *replica.Link) {
+		if err := k.Fetch(args[1:], w); err != nil {
+			w.Error(errorReply(err))
+		}
+	})
 }
 
 // replAckCommand is REPL.ACK. It comes on the replica's second connection, which has no link. Only

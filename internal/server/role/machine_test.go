@@ -130,7 +130,7 @@ func (n *node) answer(ctx context.Context, conn net.Conn, link **replica.Link, a
 	case "REPL.SNAPSHOT":
 		return document((*link).Offer(args[1:]))
 	case "REPL.FETCH":
-		return document((*link).Fetch(args[1:]))
+		return (*link).Fetch(args[1:], w)
 	case "REPL.PULL":
 		(*link).Serve(true, func() { (*link).Pull(ctx, args[1:], replica.Output{Writer: w}) })
 		return nil
