@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -60,7 +61,7 @@ func (h *HTTP) receive(c net.Conn, r *http.Request) {
 			h.conns.move(c, uploading)
 		}
 		c.SetReadDeadline(time.Now().Add(bodyTimeout))
-		body, err := io.ReadAll(io.LimitReader(r.Body, maxBody+1))
+		body, err := readBody(r.Body)
 		if err != nil {
 			panic(http.ErrAbortHandler)
 		}
@@ -68,6 +69,21 @@ func (h *HTTP) receive(c net.Conn, r *http.Request) {
 		c.SetReadDeadline(time.Time{})
 	}
 	h.conns.move(c, served)
+}
+
+// uploads has the buffers of readBody. Hundreds of large requests that are cut off would otherwise
+// leave garbage faster than the collector frees it.
+var uploads = sync.Pool{New: func() any { return new(bytes.Buffer) }}
+
+// readBody returns a body, or its start if it is longer than maxBody.
+func readBody(body io.Reader) ([]byte, error) {
+	buf := uploads.Get().(*bytes.Buffer)
+	defer uploads.Put(buf)
+	buf.Reset()
+	if _, err := buf.ReadFrom(io.LimitReader(body, maxBody+1)); err != nil {
+		return nil, err
+	}
+	return bytes.Clone(buf.Bytes()), nil
 }
 
 // Open is an Opener.

@@ -88,7 +88,7 @@ func TestUnfinishedHTTPRequests(t *testing.T) {
 			reply.Body.Close()
 			admin.Lines("SET k v", "SAVE")
 			lacks(t, s.Log(), "too many open files")
-			checkPeak(t, s, 128)
+			checkPeak(t, s, 96)
 		})
 	}
 }
