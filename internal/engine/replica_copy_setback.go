@@ -30,18 +30,6 @@ type CopyOrigin struct {
 	Dump   []DumpShard
 }
 
-// DumpShard has those keys of a shard that have changed since a dump.
-type DumpShard struct {
-	Changed map[DBKey]bool
-	Keys    *keyspaces.Shard // as the dump has them
-}
-
-// DBKey is a key in a database.
-type DBKey struct {
-	DB  int
-	Key string
-}
-
 // report returns the description of a copy that has found some differences.
 func (o *CopyOrigin) report(keysBefore, keysAfter int, d Differences) *harm.Copy {
 	c := &harm.Copy{Lost: cmp.Or(o.Lost, harm.LostUnknown), DumpMS: o.DumpMS, KeysBefore: keysBefore, KeysAfter: keysAfter}
@@ -131,21 +119,12 @@ func (v version) names() (all []string) {
 	return all
 }
 
-// Agrees reports whether the copy and the keyspaces of a shard agree on all that an effect on one
-// key would change.
-func (l *Loader) Agrees(shard int, keys *keyspaces.Shard, e *effect.Effect) bool {
-	key, db := e.Args[e.Op.KeyAt()], int(e.DB)
-	a, b := versionIn(keys.In(db), key), versionIn(l.fresh[shard].In(db), key)
-	first, step := e.Op.NamesAt()
-	if step == 0 {
-		return a.sameValue(b) && a.deadline() == b.deadline()
+// texts returns the elements of a list, and nil for another type.
+func (v version) texts() []string {
+	if v.valueType() != state.TypeList {
+		return nil
 	}
-	for i := first; i < len(e.Args); i += step {
-		if a.element(e.Args[i]) != b.element(e.Args[i]) {
-			return false
-		}
-	}
-	return true
+	return v.names()
 }
 
 // setBack adds the effects for the keys that have changed since a dump. Whatever differs afterwards
@@ -153,9 +132,9 @@ func (l *Loader) Agrees(shard int, keys *keyspaces.Shard, e *effect.Effect) bool
 func (d *differ) setBack(shards []*shard, fresh []*keyspaces.Shard, dump []DumpShard) {
 	for _, d.sh = range shards {
 		for changed := range dump[d.sh.id].Changed {
-			key := []byte(changed.Key)
+			key, then := []byte(changed.Key), &dump[d.sh.id]
 			d.db, d.fresh = changed.DB, fresh[d.sh.id].In(changed.DB)
-			d.setBackKey(key, versionIn(dump[d.sh.id].Keys.In(d.db), key), versionIn(d.fresh, key))
+			d.setBackKey(key, versionIn(then.Keys.In(d.db), key), versionIn(d.fresh, key), then.lists[changed])
 			if !d.out.step() {
 				return
 			}
@@ -165,7 +144,7 @@ func (d *differ) setBack(shards []*shard, fresh []*keyspaces.Shard, dump []DumpS
 	d.out.note = harm.LaterWrite.Note()
 }
 
-func (d *differ) setBackKey(key []byte, dumped, copied version) {
+func (d *differ) setBackKey(key []byte, dumped, copied version, doubt listDoubt) {
 	// A session has expired in Redis, because the write that renewed its TTL is lost.
 	if ms := dumped.deadline(); !copied.exists && ms != state.NoDeadline && ms <= d.out.e.now() {
 		dumped.exists = false
@@ -183,9 +162,13 @@ func (d *differ) setBackKey(key []byte, dumped, copied version) {
 		case typ == state.TypeStream && sameType: // entries have ids, by which an undo finds the lost ones
 			d.out.note, whole = nil, true
 		case typ == state.TypeList && sameType:
-			d.setBackList(key, stored.names(), dumped.names(), copied.names())
+			d.setBackList(key, stored.texts(), dumped.texts(), copied.texts(), doubt)
 		case dumped.sameValue(copied):
 			whole = true
+		case !stored.exists && copied.valueType() == state.TypeList: // workers had emptied the queue
+			d.setBackList(key, nil, dumped.texts(), copied.texts(), doubt)
+		case !stored.exists && (copied.valueType() == state.TypeZSet || copied.valueType() == state.TypeSet):
+			d.setBackElements(key, stored, dumped, copied)
 		case typ == state.TypeHash && !copied.exists:
 			// The application has deleted the record since, and wants none of its fields back.
 		case typ != state.TypeString && sameType:
@@ -224,7 +207,7 @@ func (d *differ) setBackElements(key []byte, stored, dumped, copied version) {
 			d.out.note = harm.LaterWrite.Note()
 		}
 
-		switch typ := stored.valueType(); {
+		switch typ := cmp.Or(stored.valueType(), copied.valueType()); {
 		case !now.exists:
 			d.emit(removal[typ], key, name)
 		case typ == state.TypeSet:
@@ -243,10 +226,11 @@ func (d *differ) setBackElements(key []byte, stored, dumped, copied version) {
 // setBackList writes a list again. Take a queue with the jobs 1 2 3 in the dump, 2 3 4 in the
 // store, and 1 3 5 in the copy. The absence of 4 and the return of 1 are losses. The removal of 2
 // and the push of 5 are later writes. So an undo gives 3 4 5.
-func (d *differ) setBackList(key []byte, stored, dumped, copied []string) {
+func (d *differ) setBackList(key []byte, stored, dumped, copied []string, doubt listDoubt) {
 	d.count.Changed++
 	inStore, inDump := countTexts(stored), countTexts(dumped)
 	inCopy := countTexts(copied)
+	doubt.settle(inDump, inCopy)
 
 	// Workers take jobs from the ends, so each LREM begins at the nearer one.
 	d.out.note = harm.LaterWrite.Note()

@@ -157,12 +157,9 @@ func (r *Replica) rebuildDump(
 		}
 		dump = append(dump, engine.DumpShard{Changed: changed, Keys: keys})
 
-		// The dump was made somewhere between the checkpoints. So each part goes on until it is as the
-		// copy has it. A part that never is has been written since the restart.
+		// The dump was made somewhere between the checkpoints.
 		err = eachChange(h, shard, from, after.tails[shard], func(_ []byte, e *effect.Effect) {
-			if !l.Agrees(shard, keys, e) {
-				_ = keys.Fold(e) // it may not fit after one that was left out, and then changes nothing
-			}
+			l.Approach(shard, &dump[shard], e)
 		})
 		if err != nil {
 			return dump, 0, err

@@ -281,6 +281,31 @@ func TestIncidentOlderDump(t *testing.T) {
 	p.want("GET balance:2", "150")
 }
 
+// TestIncidentDumpOfBusyQueues changes queues right before and after the dump, so that kevy can't
+// tell which of these changes it has. They all get a new job before kevy's next copy.
+func TestIncidentDumpOfBusyQueues(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	p := startPair(t, "redis88")
+	p.Lines("RPUSH taken 0 1 2 3", "RPUSH added 1", "RPUSH brief 1", "RPUSH drained 1 2", "RPUSH alike x x x",
+		"ZADD due 1 a 2 b", "SADD open a b")
+	p.synced()
+	time.Sleep(100 * time.Millisecond)
+	p.Lines("LPOP taken", "LPOP alike 2", "RPUSH brief 2", "SAVE",
+		"LPOP taken 2", "RPUSH added 2", "RPOP brief", "LPOP drained 2", "ZPOPMIN due 2", "SREM open a b")
+	p.crashRedis(t, "RPUSH taken 9", "RPUSH added 9", "RPUSH brief 9", "RPUSH drained 9", "RPUSH alike 9",
+		"ZADD due 9 z", "SADD open z")
+
+	p.shell(p.firstRow(), "--yes")
+	p.want("LRANGE taken 0 -1", "3 9")
+	p.want("LRANGE added 0 -1", "1 2 9")
+	p.want("LRANGE brief 0 -1", "1 9")
+	p.want("LRANGE drained 0 -1", "9")
+	p.want("LRANGE alike 0 -1", "x 9")
+	p.want("ZRANGE due 0 -1", "z")
+	p.want("SMEMBERS open", "z")
+}
+
 // Nothing tells which values such a dump has set back, so a merge leaves them to overwrite.
 func TestIncidentDumpFromBeforeKevy(t *testing.T) {
 	tier.Long(t)
