@@ -46,7 +46,11 @@ func TestProbes(t *testing.T) {
 	files := archive.NewFileStore(vfs.NewMem(), place)
 	l := newLife(t, 81, files)
 	for range 40 {
-		l.s.Do("SET k " + noise(l, 120_000)) // makes segments of a few frames that cannot be compressed
+		// A list reads the raw end of the log, which grows while the log's own goroutine is late.
+		if err := l.s.E.Dir().EndSegments(); err != nil {
+			t.Fatal(err)
+		}
+		l.s.Do("SET k " + noise(l, 120_000)) // a segment's worth that cannot be compressed
 		l.s.Clock.Advance(1)
 		l.pass()
 	}
