@@ -165,10 +165,9 @@ func (d *differ) setBackKey(key []byte, dumped, copied version, doubt listDoubt)
 			d.setBackList(key, stored.texts(), dumped.texts(), copied.texts(), doubt)
 		case dumped.sameValue(copied):
 			whole = true
-		case !stored.exists && copied.valueType() == state.TypeList: // workers had emptied the queue
-			d.setBackList(key, nil, dumped.texts(), copied.texts(), doubt)
-		case !stored.exists && (copied.valueType() == state.TypeZSet || copied.valueType() == state.TypeSet):
-			d.setBackElements(key, stored, dumped, copied)
+		case !stored.exists:
+			// The application may have built the key anew, as it does with an expired "SADD online ada".
+			// So the elements that the dump has too are no sign of a loss.
 		case typ == state.TypeHash && !copied.exists:
 			// The application has deleted the record since, and wants none of its fields back.
 		case typ != state.TypeString && sameType:
@@ -207,7 +206,7 @@ func (d *differ) setBackElements(key []byte, stored, dumped, copied version) {
 			d.out.note = harm.LaterWrite.Note()
 		}
 
-		switch typ := cmp.Or(stored.valueType(), copied.valueType()); {
+		switch typ := stored.valueType(); {
 		case !now.exists:
 			d.emit(removal[typ], key, name)
 		case typ == state.TypeSet:

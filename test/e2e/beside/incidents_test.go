@@ -287,23 +287,22 @@ func TestIncidentDumpOfBusyQueues(t *testing.T) {
 	tier.Long(t)
 	t.Parallel()
 	p := startPair(t, "redis88")
-	p.Lines("RPUSH taken 0 1 2 3", "RPUSH added 1", "RPUSH brief 1", "RPUSH drained 1 2", "RPUSH alike x x x",
-		"ZADD due 1 a 2 b", "SADD open a b")
+	p.Lines("RPUSH taken 0 1 2 3", "RPUSH added 1", "RPUSH brief 1", "RPUSH alike x x x", "RPUSH rebuilt a b",
+		"SADD online ada bob")
 	p.synced()
 	time.Sleep(100 * time.Millisecond)
 	p.Lines("LPOP taken", "LPOP alike 2", "RPUSH brief 2", "SAVE",
-		"LPOP taken 2", "RPUSH added 2", "RPOP brief", "LPOP drained 2", "ZPOPMIN due 2", "SREM open a b")
-	p.crashRedis(t, "RPUSH taken 9", "RPUSH added 9", "RPUSH brief 9", "RPUSH drained 9", "RPUSH alike 9",
-		"ZADD due 9 z", "SADD open z")
+		"LPOP taken 2", "RPUSH added 2", "RPOP brief", "LPOP rebuilt 2", "SREM online ada bob")
+	p.crashRedis(t, "RPUSH taken 9", "RPUSH added 9", "RPUSH brief 9", "RPUSH alike 9",
+		"DEL rebuilt online", "RPUSH rebuilt a b c", "SADD online ada cy")
 
 	p.shell(p.firstRow(), "--yes")
 	p.want("LRANGE taken 0 -1", "3 9")
 	p.want("LRANGE added 0 -1", "1 2 9")
 	p.want("LRANGE brief 0 -1", "1 9")
-	p.want("LRANGE drained 0 -1", "9")
 	p.want("LRANGE alike 0 -1", "x 9")
-	p.want("ZRANGE due 0 -1", "z")
-	p.want("SMEMBERS open", "z")
+	p.want("LRANGE rebuilt 0 -1", "a b c")
+	p.want("SMISMEMBER online ada bob cy", "1 0 1")
 }
 
 // Nothing tells which values such a dump has set back, so a merge leaves them to overwrite.
