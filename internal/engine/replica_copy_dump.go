@@ -9,8 +9,8 @@ import (
 )
 
 // A follower knows only two points of its log between which Redis has made its dump. The dump's
-// keys are built as of the first point. Then each part goes on until it is as the copy has it. A
-// part that never is has been written since the restart.
+// keys are built as of the first point. Then the log is replayed on each value or element until it
+// equals that of the copy. If it never does, it has been written since the restart.
 
 // DumpShard has those keys of a shard that have changed since a dump.
 type DumpShard struct {
@@ -54,9 +54,9 @@ func (v version) agrees(o version, e *effect.Effect) bool {
 }
 
 // listDoubt counts, by text, the elements that a list has had between the two points. One push
-// since the restart keeps a list from ever being as the copy has it. So each text is judged by
-// itself: a job that was popped in between, and is in the copy, was in the dump. The zero value has
-// no doubt.
+// since the restart keeps a list from ever equalling the copy's. So each text is judged by itself:
+// a job that was popped in between, and is in the copy, was in the dump. The zero value has no
+// doubt.
 type listDoubt struct {
 	first map[string]int // at the first point
 	ever  map[string]int // these, and all that were pushed

@@ -166,8 +166,9 @@ func (d *differ) setBackKey(key []byte, dumped, copied version, doubt listDoubt)
 		case dumped.sameValue(copied):
 			whole = true
 		case !stored.exists:
-			// The application may have built the key anew, as it does with an expired "SADD online ada".
-			// So the elements that the dump has too are no sign of a loss.
+			// The application may have recreated the key since the restart. For example, the set "online"
+			// has expired, and "SADD online ada" creates it again. The undo must keep ada, although the
+			// dump has her too.
 		case typ == state.TypeHash && !copied.exists:
 			// The application has deleted the record since, and wants none of its fields back.
 		case typ != state.TypeString && sameType:
