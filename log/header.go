@@ -58,6 +58,15 @@ type segmentHeader struct {
 
 func (h *segmentHeader) start() Cursor { return Cursor{h.generation, h.base} }
 
+// mayFollow reports whether the frame before the segment may have the checksum sum. 0 is unknown.
+//
+// A generation that begins after an empty segment has no checksum in its header. An archive can
+// have that header without the empty segment: the nodes of a group write one archive in turns, and
+// each node ends its segments elsewhere.
+func (h *segmentHeader) mayFollow(sum uint32) bool {
+	return sum == 0 || h.prevCRC == sum || (h.prevCRC == 0 && h.generation != h.parent)
+}
+
 // startsBehind reports whether the segment starts after c: it can't hold the frame at c.
 func (h *segmentHeader) startsBehind(c Cursor) bool {
 	return h.generation > c.Generation || h.generation == c.Generation && h.base > c.Offset

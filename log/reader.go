@@ -484,7 +484,7 @@ func (r *Reader) checkLink(next *segment) error {
 	switch {
 	case next.prev != r.seg.number || next.parent != r.seg.generation || next.parentOff != r.s.off:
 	case next.prevSize != r.s.pos:
-	case r.s.lastCRC != 0 && next.prevCRC != r.s.lastCRC:
+	case !next.mayFollow(r.s.lastCRC):
 	default:
 		return nil
 	}

@@ -303,7 +303,7 @@ func checkNext(prev, next *segment) error {
 			Err: corruptf("segment has %d bytes, segment %d says %d", end, next.number, next.prevSize),
 		}
 	case next.parent != prev.generation || next.parentOff < prev.base:
-	case prev.lastCRC != 0 && prev.lastCRC != next.prevCRC:
+	case !next.mayFollow(prev.lastCRC):
 	default:
 		return nil
 	}

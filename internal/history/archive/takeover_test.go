@@ -70,6 +70,39 @@ func TestInTurns(t *testing.T) {
 	}
 }
 
+// TestInTurnsAcrossGenerations adds new generations. Before each, either directory may have begun a
+// segment that stays empty, and that the other one lacks.
+func TestInTurnsAcrossGenerations(t *testing.T) {
+	for seed := range uint64(4) {
+		l := newLife(t, 450+seed, archive.NewFileStore(vfs.NewMem(), place))
+		l.fill(0, 10, "x")
+		r := replicaOf(t, l)
+		from := r.s.E.NewApplier()
+		must(t, from.Apply(l.s.FramesFor(r.s)))
+		anyOne := func() *life { return []*life{l, r}[l.rng.IntN(2)] }
+		for range 25 {
+			switch l.rng.IntN(3) {
+			case 0:
+				must(t, anyOne().s.E.Dir().EndSegments())
+				must(t, l.s.E.BecomeReplica())
+				must(t, l.s.E.Promote())
+			case 1:
+				l.fill(0, 10, strings.Repeat("x", 1+l.rng.IntN(9000)))
+			default:
+				l.fill(0, l.rng.IntN(3), "y")
+			}
+			must(t, from.Apply(l.s.FramesFor(r.s)))
+			anyOne().pass()
+			if got := latestOf(t, l, 0); !strings.Contains(l.s.Digest(), got) {
+				t.Fatalf("seed %d: the archive ends with %s, the server is %s", seed, got, l.s.Digest())
+			}
+		}
+		if x, y := l.a.Status(), r.a.Status(); x.History != 1 || y.History != 1 {
+			t.Errorf("seed %d: %+v\n%+v", seed, x, y)
+		}
+	}
+}
+
 // asNode gives a life the archiver of a node of a replica group.
 func (l *life) asNode(leads *atomic.Bool) {
 	e := l.s.E
