@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -124,9 +125,16 @@ func TestWayBack(t *testing.T) {
 // TestAuditAfterUpgrade lets the audit find what a release has lost.
 func TestAuditAfterUpgrade(t *testing.T) {
 	tier.Full(t)
-	old := start(t, losingRelease.Build(t), newDir(t))
+	old := start(t, losingRelease.Build(t), newDir(t), "--shards", "1")
 	proc.ExpectDifference(old.Dir)
-	old.loseKeys()
+
+	// The audit's share of the CPU pays for about one range of keys a minute. So a key of the first
+	// range must be lost, and the orders sort before the users.
+	keys := old.loseKeys()
+	wait.For(t, "an order is lost", func() bool {
+		keys = old.overlap(keys)
+		return slices.ContainsFunc(old.missing(keys), func(key string) bool { return strings.HasPrefix(key, "order:") })
+	})
 	old.Do("SAVE")
 	old.stop()
 
