@@ -40,8 +40,6 @@ func newKevyPage(t *testing.T) *docPage {
 	root := t.TempDir()
 	p := &docPage{t: t, dir: filepath.Join(root, "work"), bin: filepath.Join(root, "bin"), port: port}
 	p.names = []string{
-		"./kevy-", "./kevy-", // such as ./kevy-data
-		"./kevy", "kevy",
 		"/var/backups", filepath.Join(root, "backups"),
 		"/usr/local/bin", filepath.Join(root, "installed"),
 	}
@@ -112,11 +110,15 @@ func (p *docPage) script(name, body string) {
 	}
 }
 
+// builtProgram matches ./kevy, but not paths such as ./kevy-data and ./kevycache.
+var builtProgram = regexp.MustCompile(`\./(kevy(\s|$))`)
+
 // command returns a shell that runs the commands, with the names that hold in the test.
 func (p *docPage) command(commands string) *exec.Cmd {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
 	p.t.Cleanup(cancel)
-	cmd := exec.CommandContext(ctx, "bash", "-c", strings.NewReplacer(p.names...).Replace(commands))
+	commands = builtProgram.ReplaceAllString(strings.NewReplacer(p.names...).Replace(commands), "$1")
+	cmd := exec.CommandContext(ctx, "bash", "-c", commands)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so a timeout also ends what the shell has started
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }
 	cmd.Dir, cmd.Env = p.dir, p.env
