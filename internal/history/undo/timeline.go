@@ -145,10 +145,17 @@ func (s *timelines) store(key []byte, hasSeries bool) error {
 	return rules.Fold(s.short, &effect.Effect{Op: effect.Set, Args: s.args[:]})
 }
 
+// longTimelineBytes is about the memory of an empty long timeline, with its entry in the map.
+const longTimelineBytes = 400
+
 // account adds a long timeline to the sums, or with the sign -1 takes it out of them.
+//
+// The unused capacity counts too. Keys that are saved in turns outgrow their buffers in the same
+// round. By their lengths that would be a few bytes each, and the claim would take no reading.
 func (s *timelines) account(t *longTimeline, sign int64) {
 	changes, bytes := t.load()
-	s.longBytes += sign * bytes
+	unused := int64(cap(t.Packed) - len(t.Packed))
+	s.longBytes += sign * (longTimelineBytes + bytes + unused)
 	s.longCount += sign * changes
 	s.longExpanded += sign * int64(t.ExpandedBytes())
 }

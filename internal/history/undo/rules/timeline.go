@@ -44,10 +44,12 @@ const minSeries = 3
 // Add appends a change. With mayShorten, it may rewrite the earlier ones, so nothing that was
 // unpacked from the timeline may be in use.
 func (t *Timeline) Add(c *Change, mayShorten bool) {
+	// Unpacked arguments point into Packed, and would keep a buffer alive that it has outgrown.
+	defer t.args.Reset()
+
 	t.note(c)
 	if mayShorten && c.Effect.Op == effect.Set && c.Role == Other && t.Count > 0 {
 		var last Change
-		t.args.Reset()
 		last.Unpack(t.Packed[t.lastAt:], c.Key(), &t.args)
 		if both, ok := Condense(&last, c, t.HadTTL, t.ByField); ok {
 			t.Packed = both.Pack(t.Packed[:t.lastAt])
