@@ -156,3 +156,16 @@ func FuzzPath(f *testing.F) {
 		}
 	})
 }
+
+// TestParserMakesNoGarbage: an undo parses each save of each key, with little memory to spare.
+func TestParserMakesNoGarbage(t *testing.T) {
+	var p Parser
+	parse := func() {
+		p.Reset()
+		p.Object(`{"price":450,"tags":["a","b"],"size":{"x":1,"y":2}}`)
+	}
+	parse() // the next Reset sizes the memory
+	if n := testing.AllocsPerRun(10, parse); n > 0 {
+		t.Errorf("an object takes %v allocations", n)
+	}
+}

@@ -111,9 +111,10 @@ func (p *Parser) parseItems(v *Value) bool {
 	v.isObject = v.text[end-1] == '{'
 	defer func() { p.open = p.open[:first] }()
 
+	var item Value // within the loop, the recursion would move each one to the heap
 	at := nextToken(v.text, end)
 	for ; v.text[at] != '}' && v.text[at] != ']'; at = nextToken(v.text, end) {
-		var item Value
+		item = Value{}
 		if v.isObject {
 			name := scalarAt(v.text[at:])
 			at = nextToken(v.text, at+len(name))
