@@ -226,7 +226,7 @@ func (c *Claim) interruptQueries() bool {
 // checkEvery is the time between two readings of Check.
 const checkEvery = 20 * time.Millisecond
 
-// Check is for a job that has begun to write, and takes no more than it has expected. It collects
+// Check is for a job that plans or writes, and takes no more than it has expected. It collects
 // the job's garbage in time. It returns an error if others have taken half of the reserve too.
 func (c *Claim) Check() error {
 	if c == nil || c.held.Load() <= c.account.small || time.Since(c.checked) < checkEvery {

@@ -1,7 +1,6 @@
 package undo
 
 import (
-	"context"
 	"hash/fnv"
 
 	"github.com/kevydb/kevy/internal/history/undo/rules"
@@ -89,7 +88,7 @@ func (r *run) eachTimeline(f func(*keyPlan) error) error {
 						return err
 					}
 				}
-				if err := context.Cause(r.ctx); err != nil {
+				if err := r.checkPlanning(); err != nil {
 					return err
 				}
 			}

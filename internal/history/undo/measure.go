@@ -1,7 +1,6 @@
 package undo
 
 import (
-	"context"
 	"errors"
 	"fmt"
 
@@ -183,7 +182,7 @@ func (r *run) growth(p *replay, d *database, now int64) (grow int64, err error) 
 		k.Decide(r.req.OnConflict)
 		grow += int64(k.Growth())
 		r.replaced += r.replacedBy(k)
-		return errors.Join(k.Release(), context.Cause(r.ctx))
+		return errors.Join(k.Release(), r.checkPlanning())
 	})
 	return grow, err
 }

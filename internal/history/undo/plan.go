@@ -2,6 +2,8 @@ package undo
 
 import (
 	"bytes"
+	"cmp"
+	"context"
 	"iter"
 
 	"github.com/kevydb/kevy/internal/history/undo/rules"
@@ -47,6 +49,10 @@ func (k *keyPlan) expire(now int64) error {
 	}
 	return k.d.note(rules.Change{TimeMS: now, Role: rules.Expiry, Effect: *rules.Deletion(k.key)}, false)
 }
+
+// checkPlanning has the garbage of plans collected before it takes the reserve, as admit does for
+// those that are written. It returns an error if the undo is to end.
+func (r *run) checkPlanning() error { return cmp.Or(context.Cause(r.ctx), r.claim.Check()) }
 
 // stepBytes returns the size of former keys and changes from which a step takes no further key. Its
 // plans keep copies of their values.
