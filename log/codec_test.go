@@ -28,6 +28,24 @@ func TestCRCUint64(t *testing.T) {
 	}
 }
 
+// TestLinkBetweenSegments: only the first segment of a generation may lack the checksum of the
+// frame before it.
+func TestLinkBetweenSegments(t *testing.T) {
+	const sum = 7
+	for h, want := range map[segmentHeader]bool{
+		{parent: 1, generation: 1, prevCRC: sum}:     true,
+		{parent: 1, generation: 1, prevCRC: sum + 1}: false,
+		{parent: 1, generation: 1}:                   false,
+		{parent: 1, generation: 2, prevCRC: sum}:     true,
+		{parent: 1, generation: 2, prevCRC: sum + 1}: false,
+		{parent: 1, generation: 2}:                   true,
+	} {
+		if got := h.mayFollow(sum); got != want {
+			t.Errorf("%+v: %t", h, got)
+		}
+	}
+}
+
 // TestGoldenBytes fixes the formats: these bytes must stay readable forever.
 func TestGoldenBytes(t *testing.T) {
 	e := NewEncoder(3, Cursor{0x1122334455667, 0x0807060504030201}, 0)

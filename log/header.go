@@ -64,7 +64,7 @@ func (h *segmentHeader) start() Cursor { return Cursor{h.generation, h.base} }
 // have that header without the empty segment: the nodes of a group write one archive in turns, and
 // each node ends its segments elsewhere.
 func (h *segmentHeader) mayFollow(sum uint32) bool {
-	return sum == 0 || h.prevCRC == sum || (h.prevCRC == 0 && h.generation != h.parent)
+	return sum == 0 || h.prevCRC == sum || (h.prevCRC == 0 && h.begins())
 }
 
 // startsBehind reports whether the segment starts after c: it can't hold the frame at c.
