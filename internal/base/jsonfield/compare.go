@@ -23,6 +23,8 @@ func equal(a, b *Value, byAmount bool) bool {
 		return byAmount && amountOf(a.text) == amountOf(b.text)
 	case !a.isObject && (a.text[0] != '[' || b.text[0] != '['):
 		return false
+	case !a.isObject && len(a.items) == 0:
+		return equalElements(a.text[1:], b.text[1:], byAmount)
 	}
 
 	for i := range a.items {
@@ -35,6 +37,22 @@ func equal(a, b *Value, byAmount bool) bool {
 		}
 	}
 	return true
+}
+
+// equalElements compares the rests of two arrays. It holds one pair of elements at a time.
+func equalElements(a, b string, byAmount bool) bool {
+	var p Parser
+	for ; ; p.Reset() {
+		var x, y *Value
+		x, a = p.cutElement(a)
+		y, b = p.cutElement(b)
+		if x == nil || y == nil {
+			return x == y
+		}
+		if !equal(x, y, byAmount) {
+			return false
+		}
+	}
 }
 
 func (v *Value) isNumber() bool { return v.text[0] == '-' || ('0' <= v.text[0] && v.text[0] <= '9') }
