@@ -243,3 +243,12 @@ func (c *Claim) Check() error {
 	}
 	return nil
 }
+
+// CheckTry is Check for a job that can drop its present Try, and try again with fewer keys. A lack
+// of memory is a *ShortError.
+func (c *Claim) CheckTry() error {
+	if c.Check() == nil {
+		return nil
+	}
+	return c.require(nil, 0)
+}

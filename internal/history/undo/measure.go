@@ -1,6 +1,7 @@
 package undo
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
@@ -182,7 +183,7 @@ func (r *run) growth(p *replay, d *database, now int64) (grow int64, err error) 
 		k.Decide(r.req.OnConflict)
 		grow += int64(k.Growth())
 		r.replaced += r.replacedBy(k)
-		return errors.Join(k.Release(), r.checkPlanning())
+		return errors.Join(k.Release(), context.Cause(r.ctx), r.claim.CheckTry())
 	})
 	return grow, err
 }

@@ -65,6 +65,9 @@ func writeWaves[U any](w *remoteWriter, units []U, open func([]U) (*remoteGroup,
 
 // attemptWave is attempt for several groups. It returns the result of each.
 func (w *remoteWriter) attemptWave(groups []*remoteGroup) ([]error, error) {
+	if err := w.claim.Check(); err != nil {
+		return nil, err
+	}
 	watched := make([][]RemoteKey, len(groups))
 	for i, g := range groups {
 		watched[i] = g.remoteKeys()

@@ -176,6 +176,9 @@ func (w *remoteWriter) attempt(g *remoteGroup) error {
 	if len(g.keys) == 0 {
 		return nil
 	}
+	if err := w.claim.Check(); err != nil {
+		return err
+	}
 	keys, replays := g.remoteKeys(), g.replays()
 	var watched []RemoteKey
 	for i, k := range g.keys {
