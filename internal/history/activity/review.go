@@ -3,6 +3,7 @@ package activity
 import (
 	"slices"
 
+	"github.com/kevydb/kevy/internal/base/keyshape"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/undo"
 )
@@ -47,10 +48,19 @@ func (r *Row) isCoveredBy(f *undo.Footprint) bool {
 	return f.Covers(first, last, r.Changes, r.Address, r.Command)
 }
 
-// undoIn returns the receipt of the newest undo that has taken the row back, or nil.
-func (r *Row) undoIn(receipts []undo.Receipt, h *history.History) *undo.Receipt {
+// undoIn returns the receipt of the newest undo that has taken the group back, or nil.
+func (g *group) undoIn(receipts []undo.Receipt, h *history.History) *undo.Receipt {
+	// Any of the prefixes will do, because all keys with the main one may be in conflict.
+	row := g.row()
+	prefixes := []string{row.Prefix}
+	for k, t := range g.kinds {
+		if prefix := keyshape.Parts(keysOf(k, t).prefix); prefix != "" {
+			prefixes = append(prefixes, prefix)
+		}
+	}
+
 	for _, receipt := range slices.Backward(receipts) {
-		if r.isCoveredBy(&receipt.Footprint) && receipt.MayHaveChanged(r.Prefix) && receipt.IsIn(h) {
+		if row.isCoveredBy(&receipt.Footprint) && slices.ContainsFunc(prefixes, receipt.MayHaveChanged) && receipt.IsIn(h) {
 			return &receipt
 		}
 	}

@@ -68,7 +68,7 @@ func (s *survey) rows(ctx context.Context) (rows []Row, err error) {
 		return nil, err
 	}
 	for _, g := range groups {
-		g.undoneBy = s.undoOf(new(g.row()))
+		g.undoneBy = s.undoOf(g)
 	}
 	groups = append(groups, s.ordinaryGroups(groups)...)
 

@@ -271,6 +271,14 @@ func TestGeneratedAccidents(t *testing.T) {
 	}
 }
 
+// TestRowIsUndoneByAnyOfItsPrefixes has a row of EXPIREs on a queue and on sessions. The queue,
+// after which the row is named, is in conflict, so the undo changes only sessions.
+func TestRowIsUndoneByAnyOfItsPrefixes(t *testing.T) {
+	if v := generatedCase(t, 728815853, false); !v.complete || !v.clean {
+		t.Errorf("%+v", v)
+	}
+}
+
 // TestHeuristics has generated cases that the first row gets wrong without one guess of package
 // activity. A change of the generator needs new seeds.
 func TestHeuristics(t *testing.T) {
