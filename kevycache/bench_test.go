@@ -69,7 +69,7 @@ func (s setup) readAll(b *testing.B) (loads uint64) {
 // operation is that of a hit. Loads reach no server, so its CPU time is that of the writes and of
 // invalidation.
 func BenchmarkCaches(b *testing.B) {
-	all := []writes{
+	for _, w := range []writes{
 		{200, 2000, 1},
 		{200, 2000, 10},
 		{200, 2000, 100},
@@ -78,8 +78,7 @@ func BenchmarkCaches(b *testing.B) {
 		{2000, 2000, 10},
 		{200_000, 200, 1},
 		{200_000, 200, 10},
-	}
-	for _, w := range all[:max(1, tier.BenchmarkSize(len(all)))] {
+	} {
 		onEachServer(b, fmt.Sprintf("%dB-one-in-%d", w.size, w.oneIn), w.measure)
 	}
 }
