@@ -119,7 +119,8 @@ const (
 // gjson's ForEach would read each string byte by byte, and once more for each object around it.
 func (p *Parser) parseItems(v *Value, keep keeping) bool {
 	first, end := len(p.open), len(v.opening())
-	if v.isObject = v.text[end-1] == '{'; !v.isObject && keep == keepMembers {
+	v.isObject = v.text[end-1] == '{'
+	if !v.isObject && keep == keepMembers {
 		keep = keepNothing
 	}
 	defer func() { p.open = p.open[:first] }()
@@ -133,10 +134,12 @@ func (p *Parser) parseItems(v *Value, keep keeping) bool {
 			at = nextToken(v.text, at+len(name))
 			item.name, item.head = unescaped(name), v.text[end:at]
 		}
-		if item.text = v.text[at:]; !p.parseValue(&item, keep) {
+		item.text = v.text[at:]
+		if !p.parseValue(&item, keep) {
 			return false
 		}
-		if end = at + len(item.text); v.isObject || keep == keepAll {
+		end = at + len(item.text)
+		if v.isObject || keep == keepAll {
 			p.open = append(p.open, item)
 		}
 	}
@@ -145,8 +148,10 @@ func (p *Parser) parseItems(v *Value, keep keeping) bool {
 	// The names of an object within an array are checked too.
 	v.items = p.open[first:]
 	valid := !v.isObject || v.indexNames()
-	if v.items = nil; keep != keepNothing {
-		v.items = p.values.Clone(p.open[first:])
+	if keep == keepNothing {
+		v.items = nil
+	} else {
+		v.items = p.values.Clone(v.items)
 	}
 	return valid
 }
