@@ -50,6 +50,10 @@ func (r *Row) isCoveredBy(f *undo.Footprint) bool {
 
 // undoIn returns the receipt of the newest undo that has taken the group back, or nil.
 func (g *group) undoIn(receipts []undo.Receipt, h *history.History) *undo.Receipt {
+	if len(receipts) == 0 {
+		return nil
+	}
+
 	// Any of the prefixes will do, because all keys with the main one may be in conflict.
 	row := g.row()
 	prefixes := []string{row.Prefix}
