@@ -249,7 +249,10 @@ var errReplaced = errors.New("the log was replaced while the undo ran")
 // has added to the batch. A dry run takes no lock, and plans from the frames that it has.
 func (w *writer) group(shards log.ShardSet, replays []*replay, prepare func() error, plan func(now int64) error) error {
 	if w.req.DryRun {
-		return cmp.Or(w.checkPlanning(), plan(w.now()))
+		if err := w.checkPlanning(); err != nil {
+			return err
+		}
+		return plan(w.now())
 	}
 	if err := w.admit(replays); err != nil {
 		return err
