@@ -52,6 +52,10 @@ var ordeals = []*ordeal{
 		s.begin(&narrowLink, first)
 		s.watch(replaceWithin)
 	}},
+	{"two clocks are fast", wrongClocks | failpoints, func(s *storm, primary, first, _ *group.Node) {
+		s.begin(&fastClock, primary)
+		s.begin(&fastClock, first)
+	}},
 	{"an endless script", 0, func(s *storm, primary, _, _ *group.Node) { s.begin(&endlessScript, primary) }},
 	{"a machine is gone", erasing, func(s *storm, _, _, _ *group.Node) { s.begin(&gone, s.fragile) }},
 	{"all nodes are killed", 0, func(s *storm, primary, first, second *group.Node) {
