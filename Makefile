@@ -139,9 +139,12 @@ concurrent:
 	$(SWEEP) -race -tags lockorder ./internal/server -run 'TestConcurrent$$|TestCrowd' -v \
 		-concurrent.time 10m -concurrent.seed $(seed) -crowd.seeds 3 -crowd.seed $(seed)
 
-# all features at once, on a server, a replica group and an embedded store
+# all features at once, on a server, a replica group and an embedded store. Each of the five tests takes
+# more than half an hour; SELECT='-run TestGroup' runs one
+SELECT ?=
 everything:
-	$(SWEEP) ./test/e2e/everything -timeout 5h -v -everything.seeds 30 -everything.time 1m -everything.seed $(seed)
+	$(SWEEP) ./test/e2e/everything $(SELECT) -timeout 5h -v \
+		-everything.seeds 30 -everything.time 1m -everything.seed $(seed)
 
 # random commands and scripts on kevy and on redis-server, whose replies are compared
 oracle:
