@@ -163,6 +163,17 @@ func (c chunk) settleFirst(at, n int) {
 	c.setBefore(n)
 }
 
+// truncate removes the entries whose IDs are at least from. REQUIRES: all of those are deleted.
+func (c chunk) truncate(from StreamID) {
+	end, total := c.seek(c.first(), from), c.before()
+	for at := c.first(); at < end; at = c.entry(at).next {
+		c.setLast(at)
+		total++
+	}
+	c.setTotal(total)
+	le.PutUint32(c[chunkEnd:], uint32(end))
+}
+
 // sameNames reports whether the entry's field names equal those at the start of the chunk.
 func (c chunk) sameNames(fields [][]byte) bool {
 	if c.numFields()*2 != len(fields) {

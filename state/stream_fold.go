@@ -19,8 +19,8 @@ func (ks *Keyspace) createStream(h uint64, key []byte) arena.Ref {
 }
 
 // foldXAdd folds XADD key id field value... If the ID is not greater than the stream's last ID, the
-// entry was already added, and nothing changes. If it is not greater than the greatest ID in the
-// chunks, an older XSETID is being applied again. Then only the last ID and the counter change.
+// entry was already added, and nothing changes. If it is not greater than that of the last entry,
+// an older XSETID is being applied again. Then only the last ID and the counter change.
 func (ks *Keyspace) foldXAdd(e *effect.Effect) (c Change, err error) {
 	key, fields := e.Args[0], e.Args[2:]
 	id, ok := parseID(e.Args[1])
@@ -50,7 +50,7 @@ func (ks *Keyspace) foldXAdd(e *effect.Effect) (c Change, err error) {
 	}
 
 	_, w := ks.headForWrite(h, r, TypeStream)
-	if top := (StreamID{w[streamTopMs], w[streamTopSeq]}); top.Less(id) {
+	if top := (StreamID{w[streamTopMs], w[streamTopSeq]}); top.Less(id) || ks.freeIDs(w, id) {
 		ks.addEntry(w, id, fields)
 		w[streamTopMs], w[streamTopSeq] = id.Ms, id.Seq
 		w[streamLen]++
@@ -60,6 +60,23 @@ func (ks *Keyspace) foldXAdd(e *effect.Effect) (c Change, err error) {
 	// XSETID can set the greatest count. A snapshot with a negative one could not be loaded.
 	w[streamAdded] = min(w[streamAdded]+1, math.MaxInt64)
 	return c, nil
+}
+
+// freeIDs removes the deleted entries whose IDs are at least from, so that an entry with that ID
+// can follow the others. It changes nothing and returns false if a live entry has such an ID.
+//
+// After XDEL s 5-0 and XSETID s 4-0 MAXDELETEDID 1-0, the next entry may be 5-0 again.
+func (ks *Keyspace) freeIDs(w []uint64, from StreamID) bool {
+	if s := (Stream{a: ks.a, w: w}); !s.TopID().Less(from) {
+		return false
+	}
+	defer ks.countSince(ks.bytes, &w[streamChunkBytes])
+	tail := arena.Ref(w[streamTail])
+	if ks.a.Shared(tail) {
+		tail = ks.moveTail(w, 0)
+	}
+	chunkAt(ks.a, tail).truncate(from)
+	return true
 }
 
 // addEntry appends an entry to the last chunk, or to a new one.

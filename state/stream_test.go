@@ -454,6 +454,43 @@ func TestStreamAgain(t *testing.T) {
 	}
 }
 
+// TestStreamReusesDeletedIDs deletes the newest entries, and sets the last ID back. The next entries
+// get IDs that the chunks had before, while a view still shows the former ones.
+func TestStreamReusesDeletedIDs(t *testing.T) {
+	rng := rand.New(rand.NewPCG(7, 8))
+	ks, m := New(1), &streamModel{groups: map[string]*modelGroup{}}
+	defer ks.Release()
+	do := func(op effect.Op, args ...string) {
+		e := eff(op, append([]string{"k"}, args...)...)
+		mustFold(t, ks, e)
+		m.apply(true, e)
+	}
+	check := func(e Entry, want []string) {
+		if got := streamCollection.lines(valueAt(e.a, e.ref)); !slices.Equal(got, want) {
+			t.Fatalf("the stream has\n%.100q\nand not\n%.100q", got, want)
+		}
+	}
+	text := func(id StreamID) string { return string(id.Append(nil)) }
+
+	do(effect.XAdd, "1-0", "f", "stays")
+	for round := range 100 {
+		most := []int{3, 2 * chunkEntries}[rng.IntN(2)]
+		view, before := ks.View(), m.lines()
+		for range 1 + rng.IntN(most) {
+			do(effect.XAdd, text(StreamID{m.last.Ms + rng.Uint64N(2), m.last.Seq + 1}), "f", fmt.Sprint(round))
+		}
+		view.Ascend(func(e Entry) bool { check(e, before); return true })
+		view.Close()
+
+		for range min(rng.IntN(most), len(m.entries)-1) {
+			do(effect.XDel, text(m.entries[len(m.entries)-1].id))
+		}
+		do(effect.XSetID, text(m.entries[len(m.entries)-1].id), "ENTRIESADDED", "100000", "MAXDELETEDID", "0-1")
+		e, _ := ks.Lookup([]byte("k"))
+		check(e, m.lines())
+	}
+}
+
 // TestStreamMemory checks the memory that a stream of many small entries takes.
 func TestStreamMemory(t *testing.T) {
 	ks := New(1)
