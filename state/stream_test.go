@@ -454,8 +454,8 @@ func TestStreamAgain(t *testing.T) {
 	}
 }
 
-// TestStreamReusesDeletedIDs deletes the newest entries, and sets the last ID back. The next entries
-// get IDs that the chunks had before, while a view still shows the former ones.
+// TestStreamReusesDeletedIDs deletes the newest entries, and sets the last ID back. The next
+// entries get IDs that the chunks had before, while a view still shows the former ones.
 func TestStreamReusesDeletedIDs(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 8))
 	ks, m := New(1), &streamModel{groups: map[string]*modelGroup{}}
