@@ -17,45 +17,29 @@ func equal(a, b *Value, byAmount bool) bool {
 		return true
 	case a == nil || b == nil || a.isObject != b.isObject || len(a.items) != len(b.items):
 		return false
-	case a.text[0] == '"' && b.text[0] == '"':
-		return unescaped(a.text) == unescaped(b.text)
-	case a.isNumber() && b.isNumber():
-		return byAmount && amountOf(a.text) == amountOf(b.text)
-	case !a.isObject && (a.text[0] != '[' || b.text[0] != '['):
-		return false
-	case !a.isObject && len(a.items) == 0:
-		return equalElements(a.text[1:], b.text[1:], byAmount)
+	case !a.isObject:
+		return equalTexts(a.text, b.text, byAmount)
 	}
 
 	for i := range a.items {
-		other := &b.items[i]
-		if a.isObject {
-			other = b.member(a.items[i].name, i)
-		}
-		if !equal(&a.items[i], other, byAmount) {
+		if m := &a.items[i]; !equal(m, b.member(m.name, i), byAmount) {
 			return false
 		}
 	}
 	return true
 }
 
-// equalElements compares the rests of two arrays. It holds one pair of elements at a time.
-func equalElements(a, b string, byAmount bool) bool {
-	var p Parser
-	for ; ; p.Reset() {
-		var x, y *Value
-		x, a = p.cutElement(a)
-		y, b = p.cutElement(b)
-		if x == nil || y == nil {
-			return x == y
-		}
-		if !equal(x, y, byAmount) {
-			return false
-		}
+func equalScalars(a, b string, byAmount bool) bool {
+	switch {
+	case a == b:
+		return true
+	case a[0] == '"' && b[0] == '"':
+		return unescaped(a) == unescaped(b)
 	}
+	return byAmount && isNumber(a) && isNumber(b) && amountOf(a) == amountOf(b)
 }
 
-func (v *Value) isNumber() bool { return v.text[0] == '-' || ('0' <= v.text[0] && v.text[0] <= '9') }
+func isNumber(scalar string) bool { return scalar[0] == '-' || ('0' <= scalar[0] && scalar[0] <= '9') }
 
 // amount is a number as digits times a power of ten. The digits neither begin nor end with 0.
 type amount struct {

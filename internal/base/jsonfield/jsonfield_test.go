@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"reflect"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -168,26 +167,5 @@ func TestParserMakesNoGarbage(t *testing.T) {
 	parse() // the next Reset sizes the memory
 	if n := testing.AllocsPerRun(10, parse); n > 0 {
 		t.Errorf("an object takes %v allocations", n)
-	}
-}
-
-// TestLongArraysTakeNoMemory: the estimate of an undo's memory counts only the bytes of an array.
-func TestLongArraysTakeNoMemory(t *testing.T) {
-	for _, element := range []string{`1`, `[1,2]`, `{"x":1,"y":[2]}`} {
-		array := func(last string) string { return `{"a":[` + strings.Repeat(element+",", 50_000) + last + `]}` }
-		text, respelled := array("0"), array(" 0 ")
-		changed, longer := array("1"), array("0,0")
-
-		var before, after runtime.MemStats
-		var p Parser
-		runtime.ReadMemStats(&before)
-		v := p.Object(text)
-		if !Equal(v, p.Object(respelled)) || Equal(v, p.Object(changed)) || Equal(v, p.Object(longer)) {
-			t.Errorf("%s: a comparison is wrong", element)
-		}
-		runtime.ReadMemStats(&after)
-		if took := after.TotalAlloc - before.TotalAlloc; took > uint64(len(text)) {
-			t.Errorf("%s: arrays of %d bytes take %d", element, len(text), took)
-		}
 	}
 }

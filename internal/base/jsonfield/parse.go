@@ -31,7 +31,7 @@ type Value struct {
 	head string // of a member: all between the previous value, or the brace, and this value
 
 	isObject bool
-	items    []Value        // the members; for the elements of an array, see keeping
+	items    []Value        // the members; an array has none
 	byName   map[string]int // nil unless the members are many
 	tail     string         // of an object: all after its last value, or after its opening brace
 }
@@ -71,7 +71,7 @@ func (p *Parser) Object(text string) *Value {
 	}
 	v := p.values.One()
 	v.text = text
-	if !p.parseItems(v, keepMembers) {
+	if !p.parseItems(v, false) {
 		return nil
 	}
 	v.text, v.tail = text, text[len(v.text)-len(v.tail):] // with the space after the object
@@ -102,32 +102,22 @@ func isTooDeep(text string) bool {
 // opening returns the text of an object or array up to and including its opening bracket.
 func (v *Value) opening() string { return v.text[:len(v.text)-len(strings.TrimLeft(v.text, space))+1] }
 
-// keeping says which items of a value are kept. An array is one value, and a Value for each number
-// of [1,2,3] would take fifty times the memory of the text. So its elements are only checked, until
-// a comparison needs them.
-type keeping int
-
-const (
-	keepMembers keeping = iota // of objects outside of arrays
-	keepNothing
-	keepAll
-)
-
 // parseItems fills in the valid object or array with which v.text begins, and cuts that text off
 // after it. It returns false for a repeated name.
 //
+// An array is one value, and a Value for each number of [1,2,3] would take fifty times the memory
+// of the text. So whatever is in an array is only checked.
+//
 // gjson's ForEach would read each string byte by byte, and once more for each object around it.
-func (p *Parser) parseItems(v *Value, keep keeping) bool {
+func (p *Parser) parseItems(v *Value, inArray bool) bool {
 	first, end := len(p.open), len(v.opening())
 	v.isObject = v.text[end-1] == '{'
-	if !v.isObject && keep == keepMembers {
-		keep = keepNothing
-	}
+	inArray = inArray || !v.isObject
 	defer func() { p.open = p.open[:first] }()
 
 	var item Value // within the loop, the recursion would move each one to the heap
 	at := nextToken(v.text, end)
-	for ; v.text[at] != '}' && v.text[at] != ']'; at = nextToken(v.text, end) {
+	for ; !isClosing(v.text[at]); at = nextToken(v.text, end) {
 		item = Value{}
 		if v.isObject {
 			name := scalarAt(v.text[at:])
@@ -135,11 +125,11 @@ func (p *Parser) parseItems(v *Value, keep keeping) bool {
 			item.name, item.head = unescaped(name), v.text[end:at]
 		}
 		item.text = v.text[at:]
-		if !p.parseValue(&item, keep) {
+		if !p.parseValue(&item, inArray) {
 			return false
 		}
 		end = at + len(item.text)
-		if v.isObject || keep == keepAll {
+		if v.isObject {
 			p.open = append(p.open, item)
 		}
 	}
@@ -148,7 +138,7 @@ func (p *Parser) parseItems(v *Value, keep keeping) bool {
 	// The names of an object within an array are checked too.
 	v.items = p.open[first:]
 	valid := !v.isObject || v.indexNames()
-	if keep == keepNothing {
+	if inArray {
 		v.items = nil
 	} else {
 		v.items = p.values.Clone(v.items)
@@ -157,24 +147,16 @@ func (p *Parser) parseItems(v *Value, keep keeping) bool {
 }
 
 // parseValue is parseItems for any value.
-func (p *Parser) parseValue(v *Value, keep keeping) bool {
-	if v.text[0] == '{' || v.text[0] == '[' {
-		return p.parseItems(v, keep)
+func (p *Parser) parseValue(v *Value, inArray bool) bool {
+	if isOpening(v.text[0]) {
+		return p.parseItems(v, inArray)
 	}
 	v.text = scalarAt(v.text)
 	return true
 }
 
-// cutElement parses the first element in the rest of a valid array. It is nil at the array's end.
-func (p *Parser) cutElement(text string) (element *Value, rest string) {
-	if text = text[nextToken(text, 0):]; text[0] == ']' {
-		return nil, ""
-	}
-	element = p.values.One()
-	element.text = text
-	p.parseValue(element, keepAll)
-	return element, text[len(element.text):]
-}
+func isOpening(c byte) bool { return c == '{' || c == '[' }
+func isClosing(c byte) bool { return c == '}' || c == ']' }
 
 // nextToken returns the index of the next value, name or closing bracket in a valid text.
 func nextToken(text string, from int) int {
