@@ -119,7 +119,7 @@ func List(ctx context.Context, p *past.Past, q *Query) (rows []Row, err error) {
 		}
 		log, receipts := &logReader{Query: q, history: h}, undo.Receipts(p.Engine)
 		s := newSurvey(q, log.read, max(h.RecordedSince(), since-q.baseline(h, since)), span{since + 1, min(until, now)})
-		s.undoOf = func(g *group) *undo.Receipt { return g.undoIn(receipts, h) }
+		s.undoOf = func(r *Row) *undo.Receipt { return r.undoIn(receipts, h) }
 		rows, err = s.rows(ctx)
 		return err
 	})

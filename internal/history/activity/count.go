@@ -49,7 +49,7 @@ type kind struct {
 type survey struct {
 	query  *Query
 	read   source
-	undoOf func(*group) *undo.Receipt // nil for a row that is not undone
+	undoOf func(*Row) *undo.Receipt // nil for a row that is not undone
 
 	span     span // of the query
 	recorded span // the same with the time before, as far as the log has it
@@ -71,7 +71,7 @@ type survey struct {
 func newSurvey(q *Query, read source, recordedSince int64, asked span) *survey {
 	recorded := span{min(max(recordedSince, asked.first-defaultSpan), asked.last), asked.last}
 	return &survey{
-		query: q, read: read, undoOf: func(*group) *undo.Receipt { return nil },
+		query: q, read: read, undoOf: func(*Row) *undo.Receipt { return nil },
 		span: asked, recorded: recorded, bucketMS: max(second, recorded.length()/mostBuckets+1),
 		byShape: map[class]map[string]*kind{}, events: map[eventKey]*group{},
 		machines: map[netip.Addr]*tally{}, rates: map[rateKey]float64{},

@@ -3,7 +3,6 @@ package activity
 import (
 	"slices"
 
-	"github.com/kevydb/kevy/internal/base/keyshape"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/undo"
 )
@@ -48,23 +47,10 @@ func (r *Row) isCoveredBy(f *undo.Footprint) bool {
 	return f.Covers(first, last, r.Changes, r.Address, r.Command)
 }
 
-// undoIn returns the receipt of the newest undo that has taken the group back, or nil.
-func (g *group) undoIn(receipts []undo.Receipt, h *history.History) *undo.Receipt {
-	if len(receipts) == 0 {
-		return nil
-	}
-
-	// Any of the prefixes will do, because all keys with the main one may be in conflict.
-	row := g.row()
-	prefixes := []string{row.Prefix}
-	for k, t := range g.kinds {
-		if prefix := keyshape.Parts(keysOf(k, t).prefix); prefix != "" {
-			prefixes = append(prefixes, prefix)
-		}
-	}
-
+// undoIn returns the receipt of the newest undo that has taken the row back, or nil.
+func (r *Row) undoIn(receipts []undo.Receipt, h *history.History) *undo.Receipt {
 	for _, receipt := range slices.Backward(receipts) {
-		if row.isCoveredBy(&receipt.Footprint) && slices.ContainsFunc(prefixes, receipt.MayHaveChanged) && receipt.IsIn(h) {
+		if r.isCoveredBy(&receipt.Footprint) && receipt.MayHaveSelected(r.Prefix) && receipt.IsIn(h) {
 			return &receipt
 		}
 	}

@@ -68,7 +68,7 @@ func (s *survey) rows(ctx context.Context) (rows []Row, err error) {
 		return nil, err
 	}
 	for _, g := range groups {
-		g.undoneBy = s.undoOf(g)
+		g.undoneBy = s.undoOf(new(g.row()))
 	}
 	groups = append(groups, s.ordinaryGroups(groups)...)
 

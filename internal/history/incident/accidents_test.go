@@ -271,9 +271,9 @@ func TestGeneratedAccidents(t *testing.T) {
 	}
 }
 
-// TestRowIsUndoneByAnyOfItsPrefixes has a row of EXPIREs on a queue and on sessions. The queue,
-// after which the row is named, is in conflict, so the undo changes only sessions.
-func TestRowIsUndoneByAnyOfItsPrefixes(t *testing.T) {
+// TestRowIsUndoneWithoutItsMainKey has a row of EXPIREs on a queue and on sessions. The queue,
+// after which the row is named, needs no change, so the undo changes only sessions.
+func TestRowIsUndoneWithoutItsMainKey(t *testing.T) {
 	if v := generatedCase(t, 728815853, false); !v.complete || !v.clean {
 		t.Errorf("%+v", v)
 	}

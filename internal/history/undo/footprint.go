@@ -1,6 +1,7 @@
 package undo
 
 import (
+	"bytes"
 	"hash/crc32"
 	"net/netip"
 	"slices"
@@ -54,7 +55,7 @@ func hashOfFamily(address, command string) uint16 {
 	return shortHash(HostOf(address) + " " + log.CommandNamed(command).Family().String())
 }
 
-func shortHash(text string) uint16 { return uint16(crc32.ChecksumIEEE([]byte(text))) }
+func shortHash[T string | []byte](text T) uint16 { return uint16(crc32.ChecksumIEEE([]byte(text))) }
 
 // Receipt describes an undo that has run to its end. The records in the log say the same key by
 // key, but only a replay of each key can read them.
@@ -63,7 +64,7 @@ type Receipt struct {
 	ID        string   `json:"id"`
 	EndMS     int64    `json:"end"`
 	Conflicts int64    `json:"conflicts"`
-	Prefixes  []uint16 `json:"prefixes"` // of the changed keys; empty if they are many
+	Prefixes  []uint16 `json:"prefixes"` // of the selected keys; empty if they are many
 }
 
 // The limits of the side file UNDONE.
@@ -82,8 +83,19 @@ func Receipts(e *engine.Engine) []Receipt {
 	return file.Receipts
 }
 
-// MayHaveChanged reports whether the undo has changed keys with the same first part as a prefix.
-func (r *Receipt) MayHaveChanged(prefix string) bool {
+// prefixHashes collects the Prefixes of a receipt. One more than the limit stands for many.
+type prefixHashes []uint16
+
+func (h *prefixHashes) add(key []byte) {
+	hash := shortHash(key[:bytes.IndexByte(key, ':')+1])
+	if len(*h) <= mostReceiptPrefixes && !slices.Contains(*h, hash) {
+		*h = append(*h, hash)
+	}
+}
+
+// MayHaveSelected reports whether the undo has selected keys with the same first part as a prefix.
+// They need not have changed: a queue that got a wrong TTL may have been emptied and filled since.
+func (r *Receipt) MayHaveSelected(prefix string) bool {
 	first := prefix[:strings.IndexByte(prefix, ':')+1]
 	return first == "" || len(r.Prefixes) == 0 || slices.Contains(r.Prefixes, shortHash(first))
 }
@@ -114,8 +126,8 @@ func (r *run) fileReceipt() {
 	all := slices.DeleteFunc(Receipts(r.Engine), func(old Receipt) bool { return old.ID == r.req.ID })
 	if r.req.ID == "" {
 		receipt := Receipt{Footprint: result.Footprint(), ID: result.ID, EndMS: r.Engine.Now(), Conflicts: result.Conflicts}
-		for i := 0; i < len(result.Prefixes) && len(result.Prefixes) <= mostReceiptPrefixes; i++ {
-			receipt.Prefixes = append(receipt.Prefixes, shortHash(result.Prefixes[i].Prefix))
+		if len(r.report.selected) <= mostReceiptPrefixes {
+			receipt.Prefixes = r.report.selected
 		}
 		all = append(all[max(0, len(all)+1-mostReceipts):], receipt)
 	}

@@ -22,6 +22,7 @@ type report struct {
 
 	prefixes   map[string]*PrefixCount
 	lastPrefix *PrefixCount // keys come in order, so most have the prefix of the one before
+	selected   prefixHashes // also of keys that neither change nor are in conflict
 }
 
 // mostPrefixes is the number of prefixes that are counted one by one.
@@ -84,6 +85,7 @@ func (r *report) addKey(db int, key []byte, describe func() Part) {
 // addRestored reports a deleted key that has come back as it was.
 func (r *report) addRestored(db int, former rules.Key) {
 	key := former.Entry.Key()
+	r.selected.add(key)
 	r.Keys++
 	r.prefixOf(key).Keys++
 	r.Returned++
@@ -121,6 +123,7 @@ func (r *report) addChanges(k *keyPlan) {
 
 // addConflicts reports what has happened to a key beside the changes of the undo.
 func (r *report) addConflicts(k *keyPlan) {
+	r.selected.add(k.key)
 	review := k.Review(r.OnConflict)
 	r.Resolved += int64(review.Resolved)
 	r.Superseded += int64(review.Superseded)

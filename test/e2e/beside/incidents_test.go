@@ -237,6 +237,29 @@ func TestIncidentPlan(t *testing.T) {
 	}
 }
 
+// TestIncidentUndoneInPart leaves out most keys of a row. The same host has made so many other
+// changes that the undo still selects more than the row has.
+func TestIncidentUndoneInPart(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	p := startAlone(t)
+	p.Lines("MSET"+numbered(200, "user:# Ada"), "SET cart:0 full")
+	p.reconnect()
+	p.Lines("SET cart:1 full")
+	p.repeat(200, "DEL user:#")
+	p.Lines("DEL cart:0")
+	p.reconnect()
+	p.repeat(300, "SET cart:# full")
+
+	p.shell("kevy undo --since -1h --except-prefix user: --addr "+p.kevy.Addr, "--yes")
+	row := p.firstRow()
+	if strings.Contains(row, "undone") {
+		t.Fatal(row)
+	}
+	p.shell(row, "--yes")
+	p.want("GET user:7", "Ada")
+}
+
 // crashRedis starts Redis again. kevy copies it only after some commands.
 func (p *pair) crashRedis(t *testing.T, commands ...string) {
 	p.synced()
