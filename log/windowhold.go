@@ -3,6 +3,7 @@ package log
 import (
 	"slices"
 	"time"
+	"weak"
 )
 
 // windowHold keeps the feed window from moving on. Log.mu guards it.
@@ -34,7 +35,14 @@ func (h *windowHold) ask(offset uint64) {
 // beginPeriod begins a period, and has expireHold look at its end. REQUIRES: l.mu held.
 func (l *Log) beginPeriod(h *windowHold, patience time.Duration) {
 	h.advanced, h.asked, h.askedBefore = false, nil, h.asked
-	time.AfterFunc(patience, func() { l.expireHold(h, patience) })
+
+	// The timer must not keep a closed store in memory.
+	ref := weak.Make(l)
+	time.AfterFunc(patience, func() {
+		if l := ref.Value(); l != nil {
+			l.expireHold(h, patience)
+		}
+	})
 }
 
 // HoldWindow prepares for a burst of frames that consumers can't read as fast as it is written,

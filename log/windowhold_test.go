@@ -2,9 +2,12 @@ package log
 
 import (
 	"errors"
+	"runtime"
 	"testing"
 	"time"
+	"weak"
 
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -57,4 +60,21 @@ func TestHoldWindow(t *testing.T) {
 	if _, err := l.NewReader(from, ReaderOptions{Feed: true}); !errors.As(err, &resync) {
 		t.Errorf("after the hold: %v", err)
 	}
+}
+
+// TestHoldKeepsNoClosedLog: a program's tests may open and close thousands of stores in a minute.
+func TestHoldKeepsNoClosedLog(t *testing.T) {
+	d, _, err := Open(testOptions(vfs.NewMem()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	l := weak.Make(d.Log(0))
+	d.Log(0).HoldWindow(time.Hour)()
+	if err := d.Close(true); err != nil {
+		t.Fatal(err)
+	}
+	wait.For(t, "the log is collected", func() bool {
+		runtime.GC()
+		return l.Value() == nil
+	})
 }
