@@ -47,7 +47,9 @@ func (a double) div(b double) double {
 func (a double) scale(n int) double { return double{math.Ldexp(a.hi, n), math.Ldexp(a.lo, n)} }
 
 // times multiplies by a power of two, which is exact.
-func (a double) times(power float64) double { return double{a.hi * power, a.lo * power} }
+func (a double) times(power float64) double {
+	return double{float64(a.hi * power), float64(a.lo * power)}
+}
 
 var (
 	ln2     = double{0x1.62e42fefa39efp-1, 0x1.abc9e3b39803fp-56}
