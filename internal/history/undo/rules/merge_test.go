@@ -109,9 +109,11 @@ func TestMergeStreams(t *testing.T) {
 	stories(t, map[string]string{
 		"deleted": `XADD s 1-1 f a; bad DEL s; XADD s 3-1 f c; XADD s 4-1 f d; XDEL s 3-1; merge;
 			XRANGE s - + = 1-1 f a 4-1 f d`,
-		"added":              `bad XADD s 1-1 f a; XADD s 2-1 f b; merge = edits s; XRANGE s - + = 2-1 f b`,
-		"trimmed":            backlog + `bad XADD s 4-1 f x; XTRIM s MINID 3-1; merge; XRANGE s - + = 3-1 f c`,
-		"same ID":            `XADD s 1-1 f a; bad DEL s; XADD s 1-1 f b; merge = conflict key s command`,
+		"added":   `bad XADD s 1-1 f a; XADD s 2-1 f b; merge = edits s; XRANGE s - + = 2-1 f b`,
+		"trimmed": backlog + `bad XADD s 4-1 f x; XTRIM s MINID 3-1; merge; XRANGE s - + = 3-1 f c`,
+		"same ID": `XADD s 1-1 f a; bad DEL s; XADD s 1-1 f b; merge = conflict key s command`,
+		"last ID set back": `XADD s 5-1 f a; bad XTRIM s MAXLEN 0; XSETID s 1-1; XADD s 2-1 f b;
+			merge = conflict s command`,
 		"nobody has read on": flush + `merge = edits s;` + read + ` = s 2-1 f b 3-1 f c 4-1 f d`,
 		"a live group": flush + read + `; XACK s g 4-1; merge = edits s, collision s unread; merge = nothing;` +
 			read + ` = nil; XAUTOCLAIM s g c 1000 0 JUSTID = 0-0 2-1 3-1`,
