@@ -42,7 +42,8 @@ func (s *Stream) ProducerLimits() (seconds, ids int64) {
 // remembers reports whether the ID of an entry is not forgotten by age.
 func (s *Stream) remembers(entry StreamID) bool {
 	seconds, _ := s.ProducerLimits()
-	return entry.Ms+uint64(seconds)*1000 > s.w[streamRecordMs] || s.w[streamRecordMs] == 0
+	newest := s.w[streamRecordMs]
+	return entry.Ms >= newest || newest-entry.Ms < uint64(seconds)*1000 // a sum could overflow
 }
 
 func (s *Stream) producers() tree {

@@ -41,6 +41,10 @@ func init() {
 		{"XADD s 1-1 a 1", "XCFGSET s IDMP-MAXSIZE 100 IDMP-DURATION 100", "", "+OK\r\n"},
 		{"XADD s 1-1 a 1", "XIDMPRECORD s p i 1-1", "XIDMPRECORD s p i 1-1", "+OK\r\n"},
 		{"XADD s 1-1 a 1;XIDMPRECORD s p i 1-1", "XIDMPRECORD s p i 1-1", "", "+OK\r\n"},
+		{
+			"XADD s 18446744073709551615-1 a 1;XADD s IDMP p i * a 2", "XADD s IDMP p i * a 2", "",
+			"$22\r\n18446744073709551615-2\r\n",
+		},
 		{"HSET k a 1", "HSETEX k NX FIELDS 1 a 2", "", ":0\r\n"},
 		{"", "HSETEX k FIELDS 1 a 2 PX 5 FNX", "HSET k a 2; HPEXPIREAT k 1700000000005 FIELDS 1 a", ":1\r\n"},
 		{"", "HSETEX k FXX FIELDS 1 a 2 KEEPTTL", "", ":0\r\n"},

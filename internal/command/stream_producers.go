@@ -77,12 +77,20 @@ func (x *sender) sentAgain(c *Ctx, s *state.Stream, found bool, fields [][]byte)
 		return false
 	}
 	entry, ok := s.Recorded(x.producer, x.id)
-	if seconds, _ := s.ProducerLimits(); !ok || entry.Ms+uint64(seconds)*1000 <= uint64(c.Now) {
+	if !ok || !c.isRecent(s, entry) {
 		return false
 	}
 	s.CountRepeated()
 	replyID(c.W, entry)
 	return true
+}
+
+// isRecent reports whether an entry is young enough for the stream to remember its producer's ID.
+// The entry's ID may be the greatest one, so nothing is added to it.
+func (c *Ctx) isRecent(s *state.Stream, entry state.StreamID) bool {
+	seconds, _ := s.ProducerLimits()
+	since := c.Now - seconds*1000
+	return since < 0 || entry.Ms > uint64(since)
 }
 
 // emitProducerLimits plans the limits of a new stream, if the settings have other ones than a
@@ -100,7 +108,7 @@ func replyProducers(c *Ctx, s *state.Stream) {
 	seconds, most := s.ProducerLimits()
 	producers, ids, last := int64(0), int64(0), []byte(nil)
 	s.EachRecorded(func(producer, _ []byte, entry state.StreamID) bool {
-		if entry.Ms+uint64(seconds)*1000 > uint64(c.Now) {
+		if c.isRecent(s, entry) {
 			ids++
 			if last == nil || !bytes.Equal(producer, last) {
 				producers, last = producers+1, producer
