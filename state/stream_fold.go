@@ -65,7 +65,7 @@ func (ks *Keyspace) foldXAdd(e *effect.Effect) (c Change, err error) {
 // freeIDs removes the deleted entries whose IDs are at least from, so that an entry with that ID
 // can follow the others. It changes nothing and returns false if a live entry has such an ID.
 //
-// After XDEL s 5-0 and XSETID s 4-0 MAXDELETEDID 1-0, the next entry may be 5-0 again.
+// After XDEL s 5-0, XSETID s 5-0 MAXDELETEDID 1-0 and XSETID s 4-0, an entry may be 5-0 again.
 func (ks *Keyspace) freeIDs(w []uint64, from StreamID) bool {
 	if s := (Stream{a: ks.a, w: w}); !s.TopID().Less(from) {
 		return false

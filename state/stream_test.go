@@ -491,6 +491,22 @@ func TestStreamReusesDeletedIDs(t *testing.T) {
 	}
 }
 
+// TestStreamTrimStopsAtNewEntry adds an entry to a node whose other entries are deleted.
+func TestStreamTrimStopsAtNewEntry(t *testing.T) {
+	ks := New(1)
+	defer ks.Release()
+	for _, id := range []string{"1-0", "2-0", "3-0"} {
+		mustFold(t, ks, eff(effect.XAdd, "k", id, "f", "v"))
+	}
+	mustFold(t, ks, eff(effect.XDel, "k", "3-0"))
+
+	e, _ := ks.Lookup([]byte("k"))
+	s, added := ks.Stream(e), StreamID{4, 0}
+	if cut, removed := s.Trim(StreamTrim{MaxLen: 1, Approx: true, Node: 2}, added); cut != added || removed != 2 {
+		t.Errorf("%d entries before %v are removed", removed, cut)
+	}
+}
+
 // TestStreamMemory checks the memory that a stream of many small entries takes.
 func TestStreamMemory(t *testing.T) {
 	ks := New(1)

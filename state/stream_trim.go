@@ -107,6 +107,9 @@ func (x *trimmer) chunk(b chunk, next arena.Ref) bool {
 			n++
 		}
 		if at == len(b) && next == 0 && total < size && !x.extra.IsZero() {
+			if live == 0 {
+				first = x.extra
+			}
 			live, last = live+1, x.extra // the new entry belongs to this node
 			x.extra = StreamID{}
 		}
