@@ -292,6 +292,7 @@ func (w *remoteWriter) deletedGroup(p *replay, d *database, entries []state.Entr
 	}
 	g.written = func() error {
 		for _, former := range done {
+			w.report.selected.add(former.Entry.Key())
 			if !rules.Passed(former.TTL(), w.now()) {
 				w.report.addRestored(d.number, former)
 			}

@@ -85,7 +85,6 @@ func (r *report) addKey(db int, key []byte, describe func() Part) {
 // addRestored reports a deleted key that has come back as it was.
 func (r *report) addRestored(db int, former rules.Key) {
 	key := former.Entry.Key()
-	r.selected.add(key)
 	r.Keys++
 	r.prefixOf(key).Keys++
 	r.Returned++

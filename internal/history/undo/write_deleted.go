@@ -87,6 +87,7 @@ func (w *writer) restoreKey(p *replay, d *database, entry state.Entry, hash uint
 		return false, d.openTimeline(key)
 	}
 	w.countKeys(1)
+	w.report.selected.add(key) // also if it has expired since
 	if err := d.markRestored(former); err != nil || rules.Passed(former.TTL(), now) {
 		return false, err
 	}
@@ -162,6 +163,7 @@ func (w *writer) restoreLarge(p *replay, d *database, former rules.Key) error {
 	if err := g.Commit(); err != nil {
 		return err
 	}
+	w.report.selected.add(key)
 	w.report.addRestored(db, former)
 	w.countKeys(1)
 	return errors.Join(d.markRestored(former), w.settle())
