@@ -1,11 +1,9 @@
 package undo
 
 import (
-	"bytes"
 	"hash/crc32"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/engine/summary"
@@ -87,7 +85,7 @@ func Receipts(e *engine.Engine) []Receipt {
 type prefixHashes []uint16
 
 func (h *prefixHashes) add(key []byte) {
-	hash := shortHash(key[:bytes.IndexByte(key, ':')+1])
+	hash := shortHash(firstPart(key))
 	if len(*h) <= mostReceiptPrefixes && !slices.Contains(*h, hash) {
 		*h = append(*h, hash)
 	}
@@ -96,8 +94,8 @@ func (h *prefixHashes) add(key []byte) {
 // MayHaveSelected reports whether the undo has selected keys with the same first part as a prefix.
 // They need not have changed: a queue that got a wrong TTL may have been emptied and filled since.
 func (r *Receipt) MayHaveSelected(prefix string) bool {
-	first := prefix[:strings.IndexByte(prefix, ':')+1]
-	return first == "" || len(r.Prefixes) == 0 || slices.Contains(r.Prefixes, shortHash(first))
+	first := firstPart([]byte(prefix))
+	return len(first) == 0 || len(r.Prefixes) == 0 || slices.Contains(r.Prefixes, shortHash(first))
 }
 
 // IsIn reports whether a log has the undo's frames. A rewind or a full copy may have removed them.

@@ -52,9 +52,12 @@ func (r *report) close() {
 	}
 }
 
+// firstPart returns a key up to and including its first colon. It is empty if there is none.
+func firstPart(key []byte) []byte { return key[:bytes.IndexByte(key, ':')+1] }
+
 // prefixOf returns the counts of a key's prefix.
 func (r *report) prefixOf(key []byte) *PrefixCount {
-	prefix := key[:bytes.IndexByte(key, ':')+1]
+	prefix := firstPart(key)
 	if r.lastPrefix != nil && r.lastPrefix.Prefix == string(prefix) {
 		return r.lastPrefix
 	}
