@@ -65,7 +65,7 @@ func (s *storm) begin(h *hazard, n *group.Node) {
 	if s.hear(); s.find(taken) != nil || h.layer == inProcess && !n.Running() {
 		return
 	}
-	if h.layer == inClock && !slices.ContainsFunc(s.Others(n), s.hasRightClock) {
+	if h.layer == inClock && s.othersAreFast(n) {
 		return // if all clocks are equally fast, they agree
 	}
 
@@ -136,7 +136,8 @@ func (s *storm) lift(p problem) bool {
 	about := nodeAt(s.Nodes, p.Node)
 	f := s.find(func(f *fault) bool {
 		switch {
-		case p.Code == "clock-skew" && f.layer == inClock: // of two fast clocks and a right one, the right one stands out
+		case p.Code == "clock-skew" && f.layer == inClock && about != nil && s.othersAreFast(about):
+			// Of two fast clocks and a right one, the right one stands out.
 			return strings.Contains(p.Text, f.node.Addr())
 		case about != nil && about != f.node && f.layer != inNetwork && f.layer != inEtcd && p.Code != "node-refuses":
 			return false
@@ -154,7 +155,10 @@ func (s *storm) lift(p problem) bool {
 	return f != nil
 }
 
-func (s *storm) hasRightClock(n *group.Node) bool { return s.injected[n].ClockShift == 0 }
+// othersAreFast reports whether all nodes but n have a fast clock.
+func (s *storm) othersAreFast(n *group.Node) bool {
+	return !slices.ContainsFunc(s.Others(n), func(other *group.Node) bool { return s.injected[other].ClockShift == 0 })
+}
 
 func (s *storm) cutOff(a, b *group.Node) bool {
 	return s.net.Fault(hostOf(a), hostOf(b)) != netns.Fault{} || s.net.Fault(hostOf(b), hostOf(a)) != netns.Fault{} ||
