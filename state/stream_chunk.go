@@ -163,7 +163,8 @@ func (c chunk) settleFirst(at, n int) {
 	c.setBefore(n)
 }
 
-// truncate removes the entries whose IDs are at least from. REQUIRES: all of those are deleted.
+// truncate removes the entries whose IDs are at least from.
+// REQUIRES: all of those are deleted, and a live entry remains.
 func (c chunk) truncate(from StreamID) {
 	end, total := c.seek(c.first(), from), c.before()
 	for at := c.first(); at < end; at = c.entry(at).next {

@@ -19,8 +19,7 @@ func (ks *Keyspace) createStream(h uint64, key []byte) arena.Ref {
 }
 
 // foldXAdd folds XADD key id field value... If the ID is not greater than the stream's last ID, the
-// entry was already added, and nothing changes. If it is not greater than that of the last entry,
-// an older XSETID is being applied again. Then only the last ID and the counter change.
+// entry was already added, and nothing changes.
 func (ks *Keyspace) foldXAdd(e *effect.Effect) (c Change, err error) {
 	key, fields := e.Args[0], e.Args[2:]
 	id, ok := parseID(e.Args[1])
@@ -50,33 +49,13 @@ func (ks *Keyspace) foldXAdd(e *effect.Effect) (c Change, err error) {
 	}
 
 	_, w := ks.headForWrite(h, r, TypeStream)
-	if top := (StreamID{w[streamTopMs], w[streamTopSeq]}); top.Less(id) || ks.freeIDs(w, id) {
-		ks.addEntry(w, id, fields)
-		w[streamTopMs], w[streamTopSeq] = id.Ms, id.Seq
-		w[streamLen]++
-	}
+	ks.addEntry(w, id, fields)
+	w[streamLen]++
 	w[streamLastMs], w[streamLastSeq] = id.Ms, id.Seq
 
 	// XSETID can set the greatest count. A snapshot with a negative one could not be loaded.
 	w[streamAdded] = min(w[streamAdded]+1, math.MaxInt64)
 	return c, nil
-}
-
-// freeIDs removes the deleted entries whose IDs are at least from, so that an entry with that ID
-// can follow the others. It changes nothing and returns false if a live entry has such an ID.
-//
-// After XDEL s 5-0, XSETID s 5-0 MAXDELETEDID 1-0 and XSETID s 4-0, an entry may be 5-0 again.
-func (ks *Keyspace) freeIDs(w []uint64, from StreamID) bool {
-	if s := (Stream{a: ks.a, w: w}); !s.TopID().Less(from) {
-		return false
-	}
-	defer ks.countSince(ks.bytes, &w[streamChunkBytes])
-	tail := arena.Ref(w[streamTail])
-	if ks.a.Shared(tail) {
-		tail = ks.moveTail(w, 0)
-	}
-	chunkAt(ks.a, tail).truncate(from)
-	return true
 }
 
 // addEntry appends an entry to the last chunk, or to a new one.
@@ -180,9 +159,6 @@ func (ks *Keyspace) dropChunk(w []uint64, t *tree, c *treeCursor) {
 		end.prev()
 		last, _, _, _ := end.item()
 		w[streamTail] = uint64(last)
-	}
-	if t.root == 0 {
-		w[streamTopMs], w[streamTopSeq] = 0, 0
 	}
 }
 
@@ -340,10 +316,33 @@ func (ks *Keyspace) foldXSetID(e *effect.Effect) (c Change, err error) {
 	}
 	if s := (Stream{a: ks.a, w: w}); last.Less(s.LastID()) {
 		ks.idle.forgetAll(s) // IDs that the indexes have dropped may be added again
+		ks.cutAfter(w, last)
 	}
 	w[streamLastMs], w[streamLastSeq], w[streamAdded] = last.Ms, last.Seq, uint64(added)
 	if !deleted.IsZero() {
 		w[streamDeletedMs], w[streamDeletedSeq] = deleted.Ms, deleted.Seq
 	}
 	return c, nil
+}
+
+// cutAfter removes the entries after a new last ID, so that any greater ID can follow the others.
+//
+// Usually these entries are deleted ones: XDEL s 5-0, XSETID s 5-0 MAXDELETEDID 1-0, XSETID s 4-0.
+// There are live ones if the effect is applied again, and the effects after it then bring them
+// back. Older versions also logged an XSETID below entries that they had dropped by mistake.
+func (ks *Keyspace) cutAfter(w []uint64, last StreamID) {
+	defer ks.countSince(ks.bytes, &w[streamChunkBytes])
+	s, t := Stream{a: ks.a, w: w}, ks.treeAt(w[streamChunks])
+	for top := s.TopID(); last.Less(top); top = s.TopID() {
+		ks.deleteEntry(w, &t, top)
+	}
+
+	// A deleted entry stays in its chunk, whose IDs must be in order.
+	if s.Len() > 0 && last.Less(chunkAt(ks.a, arena.Ref(w[streamTail])).lastID()) {
+		c := t.end()
+		c.prev()
+		next, _ := last.Next()
+		ks.ownChunk(w, &c).truncate(next)
+	}
+	w[streamChunks] = uint64(t.root)
 }

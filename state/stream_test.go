@@ -144,6 +144,7 @@ func (m *streamModel) apply(exists bool, e *effect.Effect) bool {
 		}
 	case effect.XSetID:
 		m.last, m.added = testID(a[1]), testInt(a[3])
+		m.entries = slices.DeleteFunc(m.entries, func(e modelEntry) bool { return m.last.Less(e.id) })
 		if d := testID(a[5]); !d.IsZero() {
 			m.deleted = d
 		}
@@ -488,6 +489,26 @@ func TestStreamReusesDeletedIDs(t *testing.T) {
 		do(effect.XSetID, text(m.entries[len(m.entries)-1].id), "ENTRIESADDED", "100000", "MAXDELETEDID", "0-1")
 		e, _ := ks.Lookup([]byte("k"))
 		check(e, m.lines())
+	}
+}
+
+// TestStreamOfOlderVersion folds the log of a version that had dropped the entry 4-0, and therefore
+// accepted the last XSETID. The entry that follows must not get lost behind 4-0.
+func TestStreamOfOlderVersion(t *testing.T) {
+	ks := New(1)
+	defer ks.Release()
+	setBack := eff(effect.XSetID, "k", "1-0", "ENTRIESADDED", "2", "MAXDELETEDID", "1-0")
+	for _, e := range []*effect.Effect{
+		eff(effect.XAdd, "k", "1-0", "f", "kept"), eff(effect.XAdd, "k", "5-0", "f", "deleted"),
+		eff(effect.XDel, "k", "5-0"), setBack,
+		eff(effect.XAdd, "k", "4-0", "f", "dropped"), setBack,
+		eff(effect.XAdd, "k", "2-0", "f", "kept"),
+	} {
+		mustFold(t, ks, e)
+	}
+	e, _ := ks.Lookup([]byte("k"))
+	if s := ks.Stream(e); s.Len() != 2 || s.FirstID() != (StreamID{Ms: 1}) || s.TopID() != (StreamID{Ms: 2}) {
+		t.Fatalf("%d entries from %v to %v", s.Len(), s.FirstID(), s.TopID())
 	}
 }
 

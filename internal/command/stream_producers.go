@@ -86,7 +86,7 @@ func (x *sender) sentAgain(c *Ctx, s *state.Stream, found bool, fields [][]byte)
 }
 
 // isRecent reports whether an entry is young enough for the stream to remember its producer's ID.
-// The entry's ID may be the greatest one, so nothing is added to it.
+// It subtracts from the time, because a sum with the entry's ID could overflow.
 func (c *Ctx) isRecent(s *state.Stream, entry state.StreamID) bool {
 	seconds, _ := s.ProducerLimits()
 	since := c.Now - seconds*1000
