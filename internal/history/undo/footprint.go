@@ -65,11 +65,8 @@ type Receipt struct {
 	Prefixes  []uint16 `json:"prefixes"` // of the selected keys; empty if they are many
 }
 
-// The limits of the side file UNDONE.
-const (
-	mostReceipts        = 32
-	mostReceiptPrefixes = 32
-)
+// mostReceipts limits the side file UNDONE.
+const mostReceipts = 32
 
 type receiptFile struct {
 	Receipts []Receipt `json:"receipts"`
@@ -81,14 +78,36 @@ func Receipts(e *engine.Engine) []Receipt {
 	return file.Receipts
 }
 
-// prefixHashes collects the Prefixes of a receipt. One more than the limit stands for many.
+// prefixHashes has the first few prefixes of some keys.
 type prefixHashes []uint16
 
 func (h *prefixHashes) add(key []byte) {
-	hash := shortHash(firstPart(key))
-	if len(*h) <= mostReceiptPrefixes && !slices.Contains(*h, hash) {
+	const most = 32
+	if hash := hashOfPrefix(key); len(*h) < most && !slices.Contains(*h, hash) {
 		*h = append(*h, hash)
 	}
+}
+
+func hashOfPrefix(key []byte) uint16 { return shortHash(firstPart(key)) }
+
+// receiptPrefixes returns the Prefixes of the undo's receipt.
+func (r *run) receiptPrefixes() (hashes []uint16) {
+	if len(r.result.Prefixes) > mostPrefixes {
+		return nil
+	}
+	for _, p := range r.result.Prefixes {
+		hashes = append(hashes, shortHash(p.Prefix))
+	}
+
+	// Keys that needed no change count too, unless the request has left out others with their
+	// prefix: an expired user:lock says nothing about user:1.
+	for _, hash := range r.report.selected {
+		inPart := slices.ContainsFunc(r.req.Except, func(p []byte) bool { return hashOfPrefix(p) == hash })
+		if !inPart && !slices.Contains(hashes, hash) {
+			hashes = append(hashes, hash)
+		}
+	}
+	return hashes
 }
 
 // MayHaveSelected reports whether the undo has selected keys with the same first part as a prefix.
@@ -123,11 +142,10 @@ func (r *run) fileReceipt() {
 	}
 	all := slices.DeleteFunc(Receipts(r.Engine), func(old Receipt) bool { return old.ID == r.req.ID })
 	if r.req.ID == "" {
-		receipt := Receipt{Footprint: result.Footprint(), ID: result.ID, EndMS: r.Engine.Now(), Conflicts: result.Conflicts}
-		if len(r.report.selected) <= mostReceiptPrefixes {
-			receipt.Prefixes = r.report.selected
-		}
-		all = append(all[max(0, len(all)+1-mostReceipts):], receipt)
+		all = append(all[max(0, len(all)+1-mostReceipts):], Receipt{
+			Footprint: result.Footprint(), ID: result.ID, EndMS: r.Engine.Now(),
+			Conflicts: result.Conflicts, Prefixes: r.receiptPrefixes(),
+		})
 	}
 	_ = sidefile.Write(r.Engine.FS(), r.Engine.Dir().Path(), sidefile.Undone, receiptFile{all})
 }

@@ -375,7 +375,6 @@ func (w *remoteWriter) giveUp(k keyRef) error {
 }
 
 func (w *remoteWriter) addConflict(k keyRef, cause Cause, detail string) {
-	w.report.selected.add(k.key)
 	w.report.Conflicts++
 	w.report.prefixOf(k.key).Conflicts++
 	w.report.conflicts.add(k.d.number, k.key, func() Part {

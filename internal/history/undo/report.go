@@ -123,7 +123,8 @@ func (r *report) addChanges(k *keyPlan) {
 	}
 }
 
-// addConflicts reports what has happened to a key beside the changes of the undo.
+// addConflicts reports what has happened to a key beside the changes of the undo. Every planned key
+// comes here, also one that needs no change.
 func (r *report) addConflicts(k *keyPlan) {
 	r.selected.add(k.key)
 	review := k.Review(r.OnConflict)

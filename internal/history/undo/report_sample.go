@@ -15,7 +15,7 @@ type kindOfPart struct {
 }
 
 func kindOf(p *Part) kindOfPart {
-	return kindOfPart{p.Key[:strings.IndexByte(p.Key, ':')+1], p.FullPath(), p.Cause}
+	return kindOfPart{string(firstPart([]byte(p.Key))), p.FullPath(), p.Cause}
 }
 
 // Spread returns at most limit parts, or All, in their order. It takes them in turns from each

@@ -163,7 +163,6 @@ func (w *writer) restoreLarge(p *replay, d *database, former rules.Key) error {
 	if err := g.Commit(); err != nil {
 		return err
 	}
-	w.report.selected.add(key)
 	w.report.addRestored(db, former)
 	w.countKeys(1)
 	return errors.Join(d.markRestored(former), w.settle())
