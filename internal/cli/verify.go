@@ -162,6 +162,7 @@ Or keep the server, once it runs this version. This lists its wrong keys, and it
   kevy diff %[3]s --from-log
 This writes the missing ones back. Give redis-cli the server's address:
   kevy diff %[3]s --from-log --only added --format resp | redis-cli --pipe
+Without --only added, it also corrects the wrong ones.
 docs/reference/audit.md has all steps.
 `, words.ForShell(place), point, words.ForShell(place+"@latest"))
 }
