@@ -455,7 +455,7 @@ func TestStreamAgain(t *testing.T) {
 	}
 }
 
-// TestStreamReusesDeletedIDs deletes the newest entries, and sets the last ID back. The next
+// TestStreamReusesDeletedIDs sets the last ID back, behind deleted entries and live ones. The next
 // entries get IDs that the chunks had before, while a view still shows the former ones.
 func TestStreamReusesDeletedIDs(t *testing.T) {
 	rng := rand.New(rand.NewPCG(7, 8))
@@ -476,17 +476,19 @@ func TestStreamReusesDeletedIDs(t *testing.T) {
 	do(effect.XAdd, "1-0", "f", "stays")
 	for round := range 100 {
 		most := []int{3, 2 * chunkEntries}[rng.IntN(2)]
+		for range min(rng.IntN(most), len(m.entries)-1) {
+			do(effect.XDel, text(m.entries[len(m.entries)-1].id))
+		}
+
 		view, before := ks.View(), m.lines()
-		for range 1 + rng.IntN(most) {
+		last := m.entries[max(0, len(m.entries)-1-rng.IntN(2)*rng.IntN(most))].id
+		do(effect.XSetID, text(last), "ENTRIESADDED", "100000", "MAXDELETEDID", "0-1")
+		for range 1 + rng.IntN(2*most) {
 			do(effect.XAdd, text(StreamID{m.last.Ms + rng.Uint64N(2), m.last.Seq + 1}), "f", fmt.Sprint(round))
 		}
 		view.Ascend(func(e Entry) bool { check(e, before); return true })
 		view.Close()
 
-		for range min(rng.IntN(most), len(m.entries)-1) {
-			do(effect.XDel, text(m.entries[len(m.entries)-1].id))
-		}
-		do(effect.XSetID, text(m.entries[len(m.entries)-1].id), "ENTRIESADDED", "100000", "MAXDELETEDID", "0-1")
 		e, _ := ks.Lookup([]byte("k"))
 		check(e, m.lines())
 	}
