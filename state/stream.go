@@ -9,14 +9,14 @@ import (
 // A stream always has a head, because a stream may have no entries.
 //
 //	head = entries, last ID, greatest deleted ID, entries ever added, root of the tree of
-//	       chunks, last chunk, root of the tree of groups, groups,
+//	       chunks, last chunk, root of the tree of groups, groups, greatest ID in the chunks,
 //	       then what stream_producers.go needs: root of the tree of producers, seconds and number
 //	       of IDs to remember (0: the defaults), ms of the newest recorded entry, position of the
 //	       sweep, IDs recorded and repeated (not state), bytes of the chunks and their tree
 //
-// No entry in the chunks, not even a deleted one, has an ID above the last ID. The chunks' keys are
-// the milliseconds of their first IDs. The groups' keys are the first bytes of their names
-// (stream_group.go).
+// The greatest ID in the chunks may be that of an entry that XDEL removed. It is 0-0 if the stream
+// has no chunks. The chunks' keys are the milliseconds of their first IDs. The groups' keys are the
+// first bytes of their names (stream_group.go).
 const (
 	streamLen = iota
 	streamLastMs
@@ -28,6 +28,8 @@ const (
 	streamTail
 	streamGroups
 	streamGroupCount
+	streamTopMs
+	streamTopSeq
 	streamProducers
 	streamSeconds
 	streamIDs

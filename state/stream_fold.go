@@ -49,13 +49,39 @@ func (ks *Keyspace) foldXAdd(e *effect.Effect) (c Change, err error) {
 	}
 
 	_, w := ks.headForWrite(h, r, TypeStream)
+	if top := (StreamID{w[streamTopMs], w[streamTopSeq]}); !top.Less(id) {
+		ks.freeIDs(w, id)
+	}
 	ks.addEntry(w, id, fields)
 	w[streamLen]++
+	w[streamTopMs], w[streamTopSeq] = id.Ms, id.Seq
 	w[streamLastMs], w[streamLastSeq] = id.Ms, id.Seq
 
 	// XSETID can set the greatest count. A snapshot with a negative one could not be loaded.
 	w[streamAdded] = min(w[streamAdded]+1, math.MaxInt64)
 	return c, nil
+}
+
+// freeIDs removes the entries whose IDs are at least from, so that an entry with that ID can follow
+// the others.
+//
+// Usually they are deleted ones. After XDEL s 5-0, XSETID s 5-0 MAXDELETEDID 1-0 and XSETID s 4-0,
+// an entry may be 5-0 again. There are live ones if effects are applied again, which also brings
+// them back, or if the XSETID was logged by an older version that had lost them.
+func (ks *Keyspace) freeIDs(w []uint64, from StreamID) {
+	defer ks.countSince(ks.bytes, &w[streamChunkBytes])
+	s, t := Stream{a: ks.a, w: w}, ks.treeAt(w[streamChunks])
+	for top := s.TopID(); !top.Less(from); top = s.TopID() {
+		ks.deleteEntry(w, &t, top)
+	}
+
+	// A deleted entry stays in its chunk, whose IDs must be in order.
+	if s.Len() > 0 {
+		c := t.end()
+		c.prev()
+		ks.ownChunk(w, &c).truncate(from)
+	}
+	w[streamChunks] = uint64(t.root)
 }
 
 // addEntry appends an entry to the last chunk, or to a new one.
@@ -159,6 +185,9 @@ func (ks *Keyspace) dropChunk(w []uint64, t *tree, c *treeCursor) {
 		end.prev()
 		last, _, _, _ := end.item()
 		w[streamTail] = uint64(last)
+	}
+	if t.root == 0 {
+		w[streamTopMs], w[streamTopSeq] = 0, 0
 	}
 }
 
@@ -316,33 +345,10 @@ func (ks *Keyspace) foldXSetID(e *effect.Effect) (c Change, err error) {
 	}
 	if s := (Stream{a: ks.a, w: w}); last.Less(s.LastID()) {
 		ks.idle.forgetAll(s) // IDs that the indexes have dropped may be added again
-		ks.cutAfter(w, last)
 	}
 	w[streamLastMs], w[streamLastSeq], w[streamAdded] = last.Ms, last.Seq, uint64(added)
 	if !deleted.IsZero() {
 		w[streamDeletedMs], w[streamDeletedSeq] = deleted.Ms, deleted.Seq
 	}
 	return c, nil
-}
-
-// cutAfter removes the entries after a new last ID, so that any greater ID can follow the others.
-//
-// Usually these entries are deleted ones: XDEL s 5-0, XSETID s 5-0 MAXDELETEDID 1-0, XSETID s 4-0.
-// There are live ones if the effect is applied again, and the effects after it then bring them
-// back. Older versions also logged an XSETID below entries that they had dropped by mistake.
-func (ks *Keyspace) cutAfter(w []uint64, last StreamID) {
-	defer ks.countSince(ks.bytes, &w[streamChunkBytes])
-	s, t := Stream{a: ks.a, w: w}, ks.treeAt(w[streamChunks])
-	for top := s.TopID(); last.Less(top); top = s.TopID() {
-		ks.deleteEntry(w, &t, top)
-	}
-
-	// A deleted entry stays in its chunk, whose IDs must be in order.
-	if s.Len() > 0 && last.Less(chunkAt(ks.a, arena.Ref(w[streamTail])).lastID()) {
-		c := t.end()
-		c.prev()
-		next, _ := last.Next()
-		ks.ownChunk(w, &c).truncate(next)
-	}
-	w[streamChunks] = uint64(t.root)
 }

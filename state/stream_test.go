@@ -144,7 +144,6 @@ func (m *streamModel) apply(exists bool, e *effect.Effect) bool {
 		}
 	case effect.XSetID:
 		m.last, m.added = testID(a[1]), testInt(a[3])
-		m.entries = slices.DeleteFunc(m.entries, func(e modelEntry) bool { return m.last.Less(e.id) })
 		if d := testID(a[5]); !d.IsZero() {
 			m.deleted = d
 		}
@@ -484,7 +483,9 @@ func TestStreamReusesDeletedIDs(t *testing.T) {
 		last := m.entries[max(0, len(m.entries)-1-rng.IntN(2)*rng.IntN(most))].id
 		do(effect.XSetID, text(last), "ENTRIESADDED", "100000", "MAXDELETEDID", "0-1")
 		for range 1 + rng.IntN(2*most) {
-			do(effect.XAdd, text(StreamID{m.last.Ms + rng.Uint64N(2), m.last.Seq + 1}), "f", fmt.Sprint(round))
+			id := StreamID{m.last.Ms + rng.Uint64N(2), m.last.Seq + 1}
+			m.entries = slices.DeleteFunc(m.entries, func(e modelEntry) bool { return !e.id.Less(id) })
+			do(effect.XAdd, text(id), "f", fmt.Sprint(round))
 		}
 		view.Ascend(func(e Entry) bool { check(e, before); return true })
 		view.Close()
@@ -494,23 +495,24 @@ func TestStreamReusesDeletedIDs(t *testing.T) {
 	}
 }
 
-// TestStreamOfOlderVersion folds the log of a version that had dropped the entry 4-0, and therefore
-// accepted the last XSETID. The entry that follows must not get lost behind 4-0.
+// TestStreamOfOlderVersion folds the log of a version that had lost the entry 4-0, and therefore
+// accepted the XSETID. That entry comes back, unless the next one has to follow 1-0.
 func TestStreamOfOlderVersion(t *testing.T) {
-	ks := New(1)
-	defer ks.Release()
-	setBack := eff(effect.XSetID, "k", "1-0", "ENTRIESADDED", "2", "MAXDELETEDID", "1-0")
-	for _, e := range []*effect.Effect{
-		eff(effect.XAdd, "k", "1-0", "f", "kept"), eff(effect.XAdd, "k", "5-0", "f", "deleted"),
-		eff(effect.XDel, "k", "5-0"), setBack,
-		eff(effect.XAdd, "k", "4-0", "f", "dropped"), setBack,
-		eff(effect.XAdd, "k", "2-0", "f", "kept"),
-	} {
-		mustFold(t, ks, e)
-	}
-	e, _ := ks.Lookup([]byte("k"))
-	if s := ks.Stream(e); s.Len() != 2 || s.FirstID() != (StreamID{Ms: 1}) || s.TopID() != (StreamID{Ms: 2}) {
-		t.Fatalf("%d entries from %v to %v", s.Len(), s.FirstID(), s.TopID())
+	for next, length := range map[uint64]int{2: 2, 4: 2, 9: 3} {
+		ks := New(1)
+		for _, e := range []*effect.Effect{
+			eff(effect.XAdd, "k", "1-0", "f", "kept"),
+			eff(effect.XAdd, "k", "4-0", "f", "lost"),
+			eff(effect.XSetID, "k", "1-0", "ENTRIESADDED", "2", "MAXDELETEDID", "0-0"),
+			eff(effect.XAdd, "k", fmt.Sprint(next, "-0"), "f", "kept"),
+		} {
+			mustFold(t, ks, e)
+		}
+		e, _ := ks.Lookup([]byte("k"))
+		if s := ks.Stream(e); s.Len() != length || s.FirstID() != (StreamID{Ms: 1}) || s.TopID() != (StreamID{Ms: next}) {
+			t.Errorf("after XADD %d-0: %d entries from %v to %v", next, s.Len(), s.FirstID(), s.TopID())
+		}
+		ks.Release()
 	}
 }
 
