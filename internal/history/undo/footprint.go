@@ -1,9 +1,12 @@
 package undo
 
 import (
+	"bytes"
 	"hash/crc32"
+	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/engine/summary"
@@ -78,43 +81,49 @@ func Receipts(e *engine.Engine) []Receipt {
 	return file.Receipts
 }
 
-// prefixHashes has the first few prefixes of some keys.
-type prefixHashes []uint16
+// prefixHashes is a set of the prefixes of some keys.
+type prefixHashes map[uint16]bool
 
-func (h *prefixHashes) add(key []byte) {
-	const most = 32
-	if hash := hashOfPrefix(key); len(*h) < most && !slices.Contains(*h, hash) {
-		*h = append(*h, hash)
-	}
-}
+func (h prefixHashes) add(key []byte) { h[hashOfPrefix(key)] = true }
 
 func hashOfPrefix(key []byte) uint16 { return shortHash(firstPart(key)) }
 
 // receiptPrefixes returns the Prefixes of the undo's receipt.
-func (r *run) receiptPrefixes() (hashes []uint16) {
+func (r *run) receiptPrefixes() []uint16 {
 	if len(r.result.Prefixes) > mostPrefixes {
 		return nil
 	}
-	for _, p := range r.result.Prefixes {
-		hashes = append(hashes, shortHash(p.Prefix))
-	}
 
-	// Keys that needed no change count too, unless the request has left out others with their
-	// prefix: an expired user:lock says nothing about user:1.
-	for _, hash := range r.report.selected {
-		inPart := slices.ContainsFunc(r.req.Except, func(p []byte) bool { return hashOfPrefix(p) == hash })
-		if !inPart && !slices.Contains(hashes, hash) {
-			hashes = append(hashes, hash)
+	// Keys that needed no change count too, but only as far as the request goes: with PREFIX
+	// user:tmp:, an expired key says nothing about user:live:. Nor does it with EXCEPT user:live:.
+	hashes := prefixHashes{}
+	if len(r.report.selected) <= mostPrefixes {
+		maps.Copy(hashes, r.report.selected)
+	}
+	for _, filter := range slices.Concat(r.req.Except, r.req.Prefixes, r.req.Keys) {
+		delete(hashes, hashOfPrefix(filter))
+	}
+	for _, prefix := range r.req.Prefixes {
+		if r.report.selected[hashOfPrefix(prefix)] && len(hashes) < mostPrefixes {
+			hashes[shortHash(prefix[:bytes.LastIndexByte(prefix, ':')+1])] = true
 		}
 	}
-	return hashes
+
+	for _, p := range r.result.Prefixes {
+		hashes.add([]byte(p.Prefix))
+	}
+	return slices.Sorted(maps.Keys(hashes))
 }
 
-// MayHaveSelected reports whether the undo has selected keys with the same first part as a prefix.
-// They need not have changed: a queue that got a wrong TTL may have been emptied and filled since.
+// MayHaveSelected reports whether the undo may have selected keys with a prefix that ends in a
+// colon. They need not have changed: a queue that got a wrong TTL may have been emptied since.
 func (r *Receipt) MayHaveSelected(prefix string) bool {
-	first := firstPart([]byte(prefix))
-	return len(first) == 0 || len(r.Prefixes) == 0 || slices.Contains(r.Prefixes, shortHash(first))
+	for i := range len(prefix) {
+		if prefix[i] == ':' && slices.Contains(r.Prefixes, shortHash(prefix[:i+1])) {
+			return true
+		}
+	}
+	return len(r.Prefixes) == 0 || !strings.Contains(prefix, ":")
 }
 
 // IsIn reports whether a log has the undo's frames. A rewind or a full copy may have removed them.

@@ -1,7 +1,9 @@
 package undo
 
 import (
+	"bytes"
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -41,34 +43,32 @@ func TestReceiptHasExpiredKeys(t *testing.T) {
 	}
 }
 
-// TestReceiptLacksExceptedKeys leaves out the users. Neither many other prefixes nor an expired
-// key with the users' prefix may make the receipt cover them.
-func TestReceiptLacksExceptedKeys(t *testing.T) {
-	for _, expired := range []bool{true, false} {
+// TestReceiptWithManyPrefixes leaves out a user. Neither many other prefixes nor an expired key
+// with the same first part may make the receipt cover the users.
+func TestReceiptWithManyPrefixes(t *testing.T) {
+	for name, filter := range map[string]Request{
+		"except":   {Except: bytes.Fields([]byte("user:live:1"))},
+		"prefixes": {Prefixes: bytes.Fields([]byte("t user:tmp: visit:1"))},
+	} {
 		s, nowMS := openWithClock(t)
-		keys := []string{"cart:1", "user:1"}
-		s.do("SET cart:1 full", "SET user:1 Ada")
+		writes := []string{"SET user:live:1 Ada", "SET user:tmp:1 1 EX 60", "SET visit:1 1 EX 60"}
 		for i := range 40 {
-			keys = append(keys, fmt.Sprintf("t%d:1", i))
-			s.do(fmt.Sprintf("SET t%d:1 v EX 60", i))
+			writes = append(writes, fmt.Sprintf("SET t%d:1 v", i))
 		}
-		if expired {
-			keys = append(keys, "user:lock")
-			s.do("SET user:lock v EX 60")
+		for _, write := range writes {
+			s.do(write, "DEL "+strings.Fields(write)[1])
 		}
-		for _, key := range keys {
-			s.do("DEL " + key)
-		}
-		if expired {
-			nowMS.Add(120_000)
-		}
+		nowMS.Add(120_000)
 
-		s.except = [][]byte{[]byte("user:1")}
+		s.filter = filter
 		if _, err := s.undo(history.Empty(), "DEL", func(int) error { return nil }); err != nil {
 			t.Fatal(err)
 		}
-		if receipt := Receipts(s.Engine)[0]; receipt.MayHaveSelected("user:") || !receipt.MayHaveSelected("cart:") {
-			t.Errorf("expired %t: the receipt has the prefixes %v", expired, receipt.Prefixes)
+		receipt := Receipts(s.Engine)[0]
+		for prefix, want := range map[string]bool{"t39:": true, "visit:": true, "user:live:": false} {
+			if got := receipt.MayHaveSelected(prefix); got != want {
+				t.Errorf("%s: %s is selected: %t", name, prefix, got)
+			}
 		}
 	}
 }

@@ -32,7 +32,8 @@ func newReport(result *Result, q *Request) *report {
 	s := sample{limit: cmp.Or(q.Count, DefaultCount)}
 	return &report{
 		Result: result, prefixes: map[string]*PrefixCount{}, overwritten: map[kindOfPart]*sample{},
-		keys: s, conflicts: s, collisions: s, unread: s, examples: sample{limit: All},
+		selected: prefixHashes{},
+		keys:     s, conflicts: s, collisions: s, unread: s, examples: sample{limit: All},
 	}
 }
 

@@ -25,7 +25,7 @@ type store struct {
 	Undoer
 	policy  Policy
 	byField bool
-	except  [][]byte
+	filter  Request    // only its Prefixes and Except
 	author  log.Author // of the commands
 }
 
@@ -75,7 +75,7 @@ func (s *store) undo(since history.Point, verb string, before func(group int) er
 		Admit: func(context.Context, bool, *engine.Ticket) error { group++; return before(group) },
 	}}
 	req := Request{Since: &since, Command: &pattern, DB: history.AllDatabases, OnConflict: s.policy, ByField: s.byField}
-	req.Except = s.except
+	req.Prefixes, req.Except = s.filter.Prefixes, s.filter.Except
 	return s.Undo(s.t.Context(), host, req, new(engine.Ticket))
 }
 
