@@ -160,7 +160,7 @@ This makes a new directory with the keys of the log:
   kevy restore --from %[1]s --to NEWDIR --from-log%[2]s
 Or keep the server, once it runs this version. This lists its wrong keys, and its missing ones as "added":
   kevy diff %[3]s --from-log
-This writes the missing ones back. Give redis-cli the server's address:
+Pause the writers of these keys. This then writes the missing ones back, given the server's address:
   kevy diff %[3]s --from-log --only added --format resp | redis-cli --pipe
 Without --only added, it also corrects the wrong ones.
 docs/reference/audit.md has all steps.
