@@ -114,6 +114,7 @@ func TestHangingLoad(t *testing.T) {
 			t.Errorf("the slow load has not stored its value: got %q", got)
 		}
 		time.Sleep(time.Hour)
+		synctest.Wait() // a sleep does not order the last load before the read of the map
 		if len(c.flights) > 0 {
 			t.Errorf("loads are left: %v", c.flights)
 		}
