@@ -88,24 +88,34 @@ func (h prefixHashes) add(key []byte) { h[hashOfPrefix(key)] = true }
 
 func hashOfPrefix(key []byte) uint16 { return shortHash(firstPart(key)) }
 
+// onlySome ends a prefix that covers no longer ones. PREFIX queue:0 is the undo of a row on queue:,
+// but not of one on queue:mail:.
+const onlySome = "*"
+
 // receiptPrefixes returns the Prefixes of the undo's receipt.
 func (r *run) receiptPrefixes() []uint16 {
 	if len(r.result.Prefixes) > mostPrefixes {
 		return nil
 	}
 
-	// Keys that needed no change count too, but only as far as the request goes: with PREFIX
-	// user:tmp:, an expired key says nothing about user:live:. Nor does it with EXCEPT user:live:.
-	hashes := prefixHashes{}
-	if len(r.report.selected) <= mostPrefixes {
-		maps.Copy(hashes, r.report.selected)
+	// Keys that needed no change count too, but only as far as the request goes: with EXCEPT
+	// user:live:, an expired user:tmp:1 says nothing about user:. Nor does it with PREFIX user:tmp:.
+	selected, hashes := maps.Clone(r.report.selected), prefixHashes{}
+	for _, prefix := range r.req.Except {
+		delete(selected, hashOfPrefix(prefix))
 	}
-	for _, filter := range slices.Concat(r.req.Except, r.req.Prefixes, r.req.Keys) {
+	if len(selected) <= mostPrefixes {
+		maps.Copy(hashes, selected)
+	}
+	for _, filter := range slices.Concat(r.req.Prefixes, r.req.Keys) {
 		delete(hashes, hashOfPrefix(filter))
 	}
 	for _, prefix := range r.req.Prefixes {
-		if r.report.selected[hashOfPrefix(prefix)] && len(hashes) < mostPrefixes {
-			hashes[shortHash(prefix[:bytes.LastIndexByte(prefix, ':')+1])] = true
+		if end := bytes.LastIndexByte(prefix, ':') + 1; end < len(prefix) {
+			prefix = slices.Concat(prefix[:end], []byte(onlySome))
+		}
+		if selected[hashOfPrefix(prefix)] && len(hashes) < mostPrefixes {
+			hashes[shortHash(prefix)] = true
 		}
 	}
 
@@ -123,7 +133,8 @@ func (r *Receipt) MayHaveSelected(prefix string) bool {
 			return true
 		}
 	}
-	return len(r.Prefixes) == 0 || !strings.Contains(prefix, ":")
+	return len(r.Prefixes) == 0 || !strings.Contains(prefix, ":") ||
+		slices.Contains(r.Prefixes, shortHash(prefix+onlySome))
 }
 
 // IsIn reports whether a log has the undo's frames. A rewind or a full copy may have removed them.

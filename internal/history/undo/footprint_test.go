@@ -49,6 +49,8 @@ func TestReceiptWithManyPrefixes(t *testing.T) {
 	for name, filter := range map[string]Request{
 		"except":   {Except: bytes.Fields([]byte("user:live:1"))},
 		"prefixes": {Prefixes: bytes.Fields([]byte("t user:tmp: visit:1"))},
+		"no colon": {Prefixes: bytes.Fields([]byte("t user:tmp visit:1"))},
+		"both":     {Prefixes: bytes.Fields([]byte("t user: visit:")), Except: bytes.Fields([]byte("user:live:"))},
 	} {
 		s, nowMS := openWithClock(t)
 		writes := []string{"SET user:live:1 Ada", "SET user:tmp:1 1 EX 60", "SET visit:1 1 EX 60"}
