@@ -99,12 +99,14 @@ func (r *run) receiptPrefixes() []uint16 {
 	}
 
 	// Keys that needed no change count too, but only as far as the request goes: with EXCEPT
-	// user:live:, an expired user:tmp:1 says nothing about user:. Nor does it with PREFIX user:tmp:.
+	// user:live:, an expired user:tmp:1 says nothing about user:. Nor does it with PREFIX user:tmp:,
+	// or with a CLIENT alone, whose host may run another program that has deleted the users.
 	selected, hashes := maps.Clone(r.report.selected), prefixHashes{}
 	for _, prefix := range r.req.Except {
 		delete(selected, hashOfPrefix(prefix))
 	}
-	if len(selected) <= mostPrefixes {
+	byWriterAlone := r.req.namesWriters() && len(r.req.Prefixes) == 0
+	if len(selected) <= mostPrefixes && !byWriterAlone {
 		maps.Copy(hashes, selected)
 	}
 	for _, filter := range slices.Concat(r.req.Prefixes, r.req.Keys) {

@@ -74,3 +74,19 @@ func TestReceiptWithManyPrefixes(t *testing.T) {
 		}
 	}
 }
+
+// TestReceiptOfOneWriter selects by writer. The writer's expired key says nothing about the users
+// that another client of its host has deleted.
+func TestReceiptOfOneWriter(t *testing.T) {
+	s, nowMS := openWithClock(t)
+	s.do("SET user:tmp:1 1 EX 60", "SET cart:1 full", "DEL user:tmp:1", "DEL cart:1")
+	nowMS.Add(120_000)
+
+	s.filter.Unnamed = true
+	if _, err := s.undo(history.Empty(), "DEL", func(int) error { return nil }); err != nil {
+		t.Fatal(err)
+	}
+	if receipt := Receipts(s.Engine)[0]; !receipt.MayHaveSelected("cart:") || receipt.MayHaveSelected("user:live:") {
+		t.Errorf("%+v", receipt)
+	}
+}

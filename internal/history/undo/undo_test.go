@@ -76,6 +76,7 @@ func (s *store) undo(since history.Point, verb string, before func(group int) er
 	}}
 	req := Request{Since: &since, Command: &pattern, DB: history.AllDatabases, OnConflict: s.policy, ByField: s.byField}
 	req.Prefixes, req.Except = s.filter.Prefixes, s.filter.Except
+	req.Unnamed = s.filter.Unnamed
 	return s.Undo(s.t.Context(), host, req, new(engine.Ticket))
 }
 
