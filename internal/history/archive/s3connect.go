@@ -79,7 +79,7 @@ func (c *s3Clients) configure(q url.Values) error {
 	c.credentials = credentials.NewChainCredentials(providers(&c.role))
 	o := minio.Options{
 		Secure: secure, BucketLookup: lookup, MaxRetries: 3, Creds: c.credentials,
-		Transport: throttledTransport{versionWatch{transport, &c.versioned}, s3ThrottlePause, &c.throttle},
+		Transport: throttledTransport{versionWatch{bodyFence{transport}, &c.versioned}, s3ThrottlePause, &c.throttle},
 		Region:    cmp.Or(q.Get("region"), os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")),
 	}
 	if c.client, err = minio.New(host, &o); err == nil && o.Region != q.Get("region") {

@@ -65,7 +65,7 @@ func (a *Archiver) send(ctx context.Context, o object, src io.ReaderAt) error {
 type summingReader struct {
 	src io.ReaderAt
 
-	mu   sync.Mutex // net/http may still be reading for a request that has failed
+	mu   sync.Mutex // io.ReaderAt allows calls in parallel
 	next int64      // -1 after a read out of sequence
 	crc  uint32
 }
