@@ -76,9 +76,11 @@ const guide = "docs/guides/cache.md"
 // environment returns the programs' folder of a Python environment that a step of .ci/run installs.
 func environment(t *testing.T, name, step string) string {
 	bin := filepath.Join(cmp.Or(os.Getenv("TESTKIT_PEERS"), "/opt/peers"), name, "bin")
-	if _, err := os.Stat(bin); err != nil && os.Getenv("CI") == "" {
+	_, err := os.Stat(bin)
+	if err != nil && os.Getenv("CI") == "" {
 		t.Skipf("STEPS=%s bash .ci/run installs Python's packages", step)
 	}
+	must(t, err)
 	return bin
 }
 
