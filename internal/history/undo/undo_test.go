@@ -25,7 +25,7 @@ type store struct {
 	Undoer
 	policy  Policy
 	byField bool
-	filter  Request    // only its Prefixes and Except
+	filter  Request    // only its Prefixes, Except and Unnamed
 	author  log.Author // of the commands
 }
 
