@@ -31,6 +31,7 @@ func (srv *Server) servesNoSlot() bool {
 
 // closedSlots is topology.Membership.Closed. A node that has not joined yet serves no slot.
 func (srv *Server) closedSlots() *slot.Set {
+	// failpoint: none-closed
 	switch j := srv.joined(); {
 	case j.membership != nil:
 		return j.membership.Closed()

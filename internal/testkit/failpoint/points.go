@@ -23,6 +23,10 @@ var statements = map[string]string{
 			if m.eng.CountInSlots(marker.Slots) < all { faults.Reach("deleting", marker.Move) }
 		})
 	}`,
+
+	// A source stops serving slots at its own marker, and again when the topology names another owner.
+	// NoClose has to remove both guards.
+	"none-closed": `if faults.Current().NoClose { return nil }`,
 	"no-close": `if faults.Current().NoClose {
 		if event == slot.Released { marker.Owned = now.Owned }
 		if event == slot.Ceded { marker.Owned = now.Owned.Without(mv.Slots) }
