@@ -286,12 +286,32 @@ func (s *survey) isNew(k *kind, weight int64) bool {
 	case k.all.first < s.span.first:
 		return false
 	case k.all.weight < burstLeast: // every application has rare writes, but one DEL can lose a record
-		return k.family == del && silence >= max(minute, rareFactor*k.all.length())
+		return k.family == del && silence >= max(minute, rareFactor*k.all.length()) && !s.isHeartbeat(k)
 	case silence < second && !k.all.removes(): // the first writes of a store
 		return false
 	}
 	missed := silence * weight / k.all.length() // in the silence, at the kind's rate
 	return missed >= burstLeast/2 && !s.mayBeStartup(k, k.all.span)
+}
+
+// isHeartbeat reports whether some DELs seem to remove what a transaction has just written with a
+// TTL. Sidekiq replaces its hash of running jobs like that every five seconds. The log has the
+// UNLINK only if the hash existed, which is rare with short jobs.
+func (s *survey) isHeartbeat(k *kind) bool {
+	var writes, ttls tally
+	for _, other := range s.kinds {
+		switch {
+		case other.shape != k.shape || other.db != k.db:
+		case other.all.written > 0:
+			writes.add(&other.all)
+		case other.family == expire:
+			ttls.add(&other.all)
+		}
+	}
+
+	// MSET and "DEL a b" are grouped too. Only a grouped EXPIRE is a sure sign of a program.
+	recent := span{k.all.first - minute, k.all.first}.has(writes.first)
+	return recent && k.all.grouped && ttls.grouped && min(writes.changes, ttls.changes) >= k.all.changes
 }
 
 // mayBeStartup reports whether a kind still goes on, and the log has too little time before it for

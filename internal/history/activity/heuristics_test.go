@@ -47,6 +47,26 @@ var heuristics = map[string]struct {
 	// What is unusual.
 	"new kind": {func(w *world) { w.every(then, then+minute, second, port(7), "HDEL user:") }, "60 HDEL user:"},
 	"one DEL":  {func(w *world) { w.write(then, 1, port(7), "DEL user:") }, "1 DEL user:"},
+	"heartbeat": {func(w *world) {
+		w.script(then-5*second, 1, port(1), "HSET workers:", "EXPIRE workers:")
+		w.script(then, 1, port(1), "UNLINK workers:")
+	}, ""},
+	"plain DEL": {func(w *world) {
+		w.script(then-5*second, 1, port(1), "HSET sess:", "EXPIRE sess:")
+		w.write(then, 1, port(7), "DEL sess:")
+	}, "1 DEL sess:"},
+	"old sessions": {func(w *world) {
+		w.script(then-2*minute, 2, port(1), "HSET sess:", "EXPIRE sess:")
+		w.script(then, 2, port(7), "DEL sess:")
+	}, "2 DEL sess:"},
+	"more than written": {func(w *world) {
+		w.script(then-5*second, 1, port(1), "HSET sess:", "EXPIRE sess:")
+		w.script(then, 2, port(7), "DEL sess:")
+	}, "2 DEL sess:"},
+	"edits by hand": {func(w *world) {
+		w.every(then-10*second, then, 5*second, port(7), "HSET user:", "EXPIRE user:")
+		w.script(then, 2, port(7), "DEL user:")
+	}, "2 DEL user:"},
 	"new host": {func(w *world) {
 		w.every(start, end, 100, port(1), "DEL sess:")
 		w.every(then, then+20*second, 200, history.Sender{Addr: netip.MustParseAddrPort("10.0.0.9:7")}, "DEL sess:")

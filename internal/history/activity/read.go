@@ -186,5 +186,6 @@ func (r *logReader) describe(f *log.Frame, by history.Sender) *change {
 var (
 	flushDB = log.CommandNamed("FLUSHDB")
 	del     = log.CommandNamed("DEL")
+	expire  = log.CommandNamed("EXPIRE")
 	mset    = log.CommandNamed("MSET")
 )
