@@ -11,6 +11,7 @@ import (
 	"strconv"
 
 	"github.com/kevydb/kevy/internal/base/longcopy"
+	"github.com/kevydb/kevy/internal/base/threshold"
 )
 
 // The format of an RDB file:
@@ -404,45 +405,66 @@ type source struct {
 	err  error
 	key  []byte  // key of the record being read
 	tee  *[]byte // receives a copy of everything read; nil: no copy
-	slab []byte  // memory for small pieces; reused for the next record
+	slab []byte  // memory for short strings; reused for the next record
+
+	// Two buffers take the strings of a large collection's pieces in turns, so that the collection
+	// leaves no garbage of its own size. One would not do, because of the entry that cutStream keeps.
+	piece, lastPiece []byte
 }
 
 // next makes the memory of the last record available again.
-func (s *source) next() { s.slab = s.slab[:0] }
+func (s *source) next() {
+	s.slab = s.slab[:0]
+	s.piece = s.piece[:cap(s.piece)] // so it takes no key, which has to outlast the pieces of its value
+}
 
-// take returns the next n bytes, or nil if the file has fewer. The slice is valid until next.
+// nextPiece makes the memory of the piece before the last one available again. A compressed string
+// needs room for both its forms.
+func (s *source) nextPiece() {
+	s.piece, s.lastPiece = slices.Grow(s.lastPiece[:0], 2*threshold.PieceBytes), s.piece
+}
+
+// take returns the next n bytes, or nil if the file has fewer. The slice is valid until next, and
+// within a value in pieces until the second nextPiece.
 func (s *source) take(n uint64) []byte {
 	if s.err != nil || n > maxStringBytes {
 		return nil
 	}
 
-	var out []byte
-	if n <= slabBytes/16 {
-		if uint64(cap(s.slab)-len(s.slab)) < n || s.slab == nil {
-			s.slab = make([]byte, 0, slabBytes)
-		}
-		start := len(s.slab)
-		s.slab = s.slab[:start+int(n)]
-		out = s.slab[start : start+int(n) : start+int(n)]
-		if _, s.err = io.ReadFull(s.in, out); s.err != nil {
-			return nil
-		}
-	} else {
+	// New memory grows as the bytes arrive, because a damaged file can announce any length.
+	out := s.reserve(n)[:0]
+	if out == nil {
 		out = make([]byte, 0, min(n, eagerBytes))
-		for uint64(len(out)) < n {
-			part := int(min(n-uint64(len(out)), eagerBytes))
-			out = longcopy.Grow(out, part)
-			var got int
-			got, s.err = io.ReadFull(s.in, out[len(out):len(out)+part])
-			if out = out[:len(out)+got]; s.err != nil {
-				s.at += int64(got)
-				return nil
-			}
+	}
+	for uint64(len(out)) < n {
+		part := int(min(n-uint64(len(out)), eagerBytes))
+		out = longcopy.Grow(out, part)
+		var got int
+		got, s.err = io.ReadFull(s.in, out[len(out):len(out)+part])
+		if out = out[:len(out)+got]; s.err != nil {
+			s.at += int64(len(out))
+			return nil
 		}
 	}
 
 	s.count(out)
 	return out[:n:n]
+}
+
+// reserve returns n bytes of the memory that is reused, or nil if n is too large for that.
+func (s *source) reserve(n uint64) []byte {
+	from := &s.slab
+	switch {
+	case n < uint64(cap(s.piece)-len(s.piece)):
+		from = &s.piece
+	case n > slabBytes/16:
+		return nil
+	case n > uint64(cap(s.slab)-len(s.slab)) || s.slab == nil:
+		s.slab = make([]byte, 0, slabBytes)
+	}
+	start := len(*from)
+	*from = (*from)[:start+int(n)]
+	return slices.Clip((*from)[start:])
 }
 
 // fill reads the next bytes into buf, and reports whether the file has so many.

@@ -234,3 +234,14 @@ func FuzzFile(f *testing.F) {
 		}
 	})
 }
+
+// An error names the byte at which the file ends, whichever memory takes the string.
+func TestOffsetOfTheEnd(t *testing.T) {
+	for _, size := range []int{100, 20_000, 3 << 20} {
+		s := source{in: bufio.NewReader(bytes.NewReader(make([]byte, size-1)))}
+		s.nextPiece()
+		if s.take(uint64(size)) != nil || s.at != int64(size-1) {
+			t.Errorf("a file of %d bytes ends at %d", size-1, s.at)
+		}
+	}
+}

@@ -47,7 +47,7 @@ func TestPack(t *testing.T) {
 		if len(b) > len(in)-4 {
 			t.Fatalf("%d bytes become %d", len(in), len(b))
 		}
-		if out, ok := unpack(b, uint64(len(in))); !ok || !bytes.Equal(out, in) {
+		if out, ok := unpack(nil, b, uint64(len(in))); !ok || !bytes.Equal(out, in) {
 			t.Fatalf("%d bytes %.100q expand to %.100q", len(in), in, out)
 		}
 	}
@@ -75,7 +75,7 @@ func TestPackSamples(t *testing.T) {
 		"late zeros":      append(bytes.Clone(letters), make([]byte, sampleEvery)...),
 		"distant repeats": bytes.Repeat(letters[:lzfDistance-100], 20),
 	} {
-		if out, ok := unpack(pack(in), uint64(len(in))); !ok || !bytes.Equal(out, in) {
+		if out, ok := unpack(nil, pack(in), uint64(len(in))); !ok || !bytes.Equal(out, in) {
 			t.Errorf("%s: not compressed, or not to the same bytes", name)
 		}
 	}
@@ -93,7 +93,7 @@ func TestPackForgets(t *testing.T) {
 			t.Fatalf("%q, then %q", want, got)
 		}
 	}
-	if out, ok := unpack(want, uint64(len(in))); !ok || !bytes.Equal(out, in) {
+	if out, ok := unpack(nil, want, uint64(len(in))); !ok || !bytes.Equal(out, in) {
 		t.Errorf("%q", out)
 	}
 }
@@ -104,7 +104,7 @@ func FuzzPack(f *testing.F) {
 	f.Add(bytes.Repeat([]byte{0}, 1000))
 	f.Fuzz(func(t *testing.T, in []byte) {
 		if b := pack(in); b != nil {
-			if out, ok := unpack(b, uint64(len(in))); !ok || !bytes.Equal(out, in) {
+			if out, ok := unpack(nil, b, uint64(len(in))); !ok || !bytes.Equal(out, in) {
 				t.Fatalf("%q expands to %q", in, out)
 			}
 		}

@@ -7,13 +7,16 @@ import (
 	"strconv"
 )
 
-// unpack decompresses a string. LZF makes at most 264 bytes from 3, so a greater size is refused
-// before memory is allocated.
-func unpack(in []byte, size uint64) ([]byte, bool) {
+// unpack decompresses a string, into buf if that has room for size+shortCopy bytes. LZF makes at
+// most 264 bytes from 3, so a greater size is refused before memory is allocated.
+func unpack(buf, in []byte, size uint64) ([]byte, bool) {
 	if in == nil || size > 88*uint64(len(in)) {
 		return nil, false
 	}
-	out, _, ok := unpackSome(make([]byte, 0, size+shortCopy), in, size, 0)
+	if uint64(cap(buf)) < size+shortCopy {
+		buf = make([]byte, 0, size+shortCopy)
+	}
+	out, _, ok := unpackSome(buf[:0], in, size, 0)
 	return slices.Clip(out), ok && uint64(len(out)) == size
 }
 

@@ -38,7 +38,8 @@ const elementBytes = 100
 func (r *reader) cut(v *Value) {
 	if r.pieceIsFull(v.Len()) {
 		r.passOn(*v, false)
-		*v = Value{Kind: v.Kind}
+		*v = Value{Kind: v.Kind, Items: v.Items[:0], Scores: v.Scores[:0], Deadlines: v.Deadlines[:0]}
+		r.file.nextPiece()
 	}
 }
 
@@ -52,7 +53,8 @@ func (r *reader) cutStream(s *StreamValue) {
 		s.First = s.Entries[0].ID
 	}
 	r.passOn(Value{Kind: Stream, Stream: &StreamValue{Entries: s.Entries[:n]}}, false)
-	s.Entries, s.passed = []Entry{s.Entries[n]}, s.passed+n
+	s.Entries, s.passed = append(s.Entries[:0], s.Entries[n]), s.passed+n
+	r.file.nextPiece()
 }
 
 // pieceIsFull reports whether the n elements since the last piece are enough for another.

@@ -195,7 +195,11 @@ func (r *reader) textOf(n uint64, special bool) []byte {
 // packedText decompresses the next packed bytes to a string of size bytes.
 func (r *reader) packedText(packed, size uint64) []byte {
 	r.announce(size)
-	out, ok := unpack(r.take(packed), size)
+	var buf []byte
+	if r.pieces != nil {
+		buf = r.file.reserve(size + shortCopy)
+	}
+	out, ok := unpack(buf, r.take(packed), size)
 	if !ok {
 		r.fail()
 		return nil
