@@ -310,7 +310,8 @@ func (s *survey) isHeartbeat(k *kind) bool {
 	}
 
 	// MSET and "DEL a b" are grouped too. Only a grouped EXPIRE is a sure sign of a program.
-	recent := span{k.all.first - minute, k.all.first}.has(writes.first)
+	before := span{k.all.first - minute, k.all.first}
+	recent := before.has(writes.first) && before.has(ttls.first)
 	return recent && k.all.grouped && ttls.grouped && min(writes.changes, ttls.changes) >= k.all.changes
 }
 

@@ -63,6 +63,11 @@ var heuristics = map[string]struct {
 		w.script(then-5*second, 1, port(1), "HSET sess:", "EXPIRE sess:")
 		w.script(then, 2, port(7), "DEL sess:")
 	}, "2 DEL sess:"},
+	"later TTLs": {func(w *world) {
+		w.write(then-5*second, 2, port(7), "HSET user:")
+		w.script(then, 2, port(7), "DEL user:")
+		w.script(then+5*second, 2, port(1), "HSET user:", "EXPIRE user:")
+	}, "2 DEL user:"},
 	"edits by hand": {func(w *world) {
 		w.every(then-10*second, then, 5*second, port(7), "HSET user:", "EXPIRE user:")
 		w.script(then, 2, port(7), "DEL user:")
