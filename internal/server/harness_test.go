@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"runtime/pprof"
 	"strings"
 	"testing"
 	"time"
@@ -131,10 +132,17 @@ func start(t testing.TB, o testOptions) *testServer {
 func (s *testServer) shutdown() {
 	s.t.Helper()
 	s.down = true
+
+	// The daemon stops a node before its server, which ends all waits for a commit. Otherwise the
+	// stream to a replica that has only just left would wait for a round that nobody commits.
+	s.eng.SetCommitPatience(0)
+
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
 	if err := s.Shutdown(ctx); err != nil {
-		s.t.Errorf("Shutdown: %v", err)
+		var stacks strings.Builder
+		_ = pprof.Lookup("goroutine").WriteTo(&stacks, 1) // a Builder takes everything
+		s.t.Errorf("Shutdown: %v\n%s", err, &stacks)
 	}
 	verify := s.noteKeys()
 	if s.eng.Close(true) == nil { // tests of a failed log close it uncleanly
