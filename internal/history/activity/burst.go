@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -299,6 +300,7 @@ func (s *survey) isNew(k *kind, weight int64) bool {
 // UNLINK only if the hash existed, which is rare with short jobs.
 func (s *survey) isHeartbeat(k *kind) bool {
 	var writes, ttls tally
+	ttlsBy := map[history.Sender]int64{}
 	for _, other := range s.kinds {
 		switch {
 		case other.shape != k.shape || other.db != k.db:
@@ -306,13 +308,23 @@ func (s *survey) isHeartbeat(k *kind) bool {
 			writes.add(&other.all)
 		case other.family == expire:
 			ttls.add(&other.all)
+			for host, t := range other.hosts {
+				ttlsBy[host] += t.changes
+			}
+		}
+	}
+
+	// A worker deletes only what it has written itself.
+	for host, t := range k.hosts {
+		if t.changes > ttlsBy[host] {
+			return false
 		}
 	}
 
 	// MSET and "DEL a b" are grouped too. Only a grouped EXPIRE is a sure sign of a program.
 	before := span{k.all.first - minute, k.all.first}
 	recent := before.has(writes.first) && before.has(ttls.first)
-	return recent && k.all.grouped && ttls.grouped && min(writes.changes, ttls.changes) >= k.all.changes
+	return recent && !k.all.lone && !ttls.lone && writes.changes >= k.all.changes
 }
 
 // mayBeStartup reports whether a kind still goes on, and the log has too little time before it for

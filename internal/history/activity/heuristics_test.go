@@ -55,6 +55,20 @@ var heuristics = map[string]struct {
 		w.script(then-5*second, 1, port(1), "HSET sess:", "EXPIRE sess:")
 		w.write(then, 1, port(7), "DEL sess:")
 	}, "1 DEL sess:"},
+	"plain DEL beside a heartbeat": {func(w *world) {
+		w.script(then-5*second, 2, port(1), "HSET sess:", "EXPIRE sess:")
+		w.script(then, 1, port(1), "DEL sess:")
+		w.write(then+second, 1, port(7), "DEL sess:")
+	}, "1 DEL sess:; 1 DEL sess:"},
+	"TTLs of another host": {func(w *world) {
+		w.script(then-5*second, 2, port(1), "HSET sess:", "EXPIRE sess:")
+		w.script(then, 2, history.Sender{Addr: netip.MustParseAddrPort("10.0.0.9:7")}, "DEL sess:")
+	}, "2 DEL sess:"},
+	"TTLs outside transactions": {func(w *world) {
+		w.script(then-15*second, 1, port(1), "HSET sess:", "EXPIRE sess:")
+		w.every(then-10*second, then, 5*second, port(1), "HSET sess:", "EXPIRE sess:")
+		w.script(then, 3, port(7), "DEL sess:")
+	}, "3 DEL sess:"},
 	"old sessions": {func(w *world) {
 		w.script(then-2*minute, 2, port(1), "HSET sess:", "EXPIRE sess:")
 		w.script(then, 2, port(7), "DEL sess:")

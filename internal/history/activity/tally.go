@@ -41,6 +41,7 @@ type tally struct {
 	command  log.Command // with variants, the family of one of the changes
 	variants bool
 	grouped  bool // a change is not all of its command or transaction
+	lone     bool // a change is all of its command or transaction; a sum hides it among grouped ones
 	indirect bool // a change has an effect of another name than its command, as those of RENAME have
 
 	common  string // all keys begin with it
@@ -61,6 +62,7 @@ func (t *tally) add(o *tally) {
 	t.harm += o.harm
 	t.removed += o.removed
 	t.grouped = t.grouped || o.grouped
+	t.lone = t.lone || o.lone
 	t.indirect = t.indirect || o.indirect
 	if t.command != o.command || o.variants {
 		t.command, t.variants = o.command.Family(), true
@@ -73,7 +75,7 @@ func (t *tally) count(c *change) {
 	family := c.command.Family()
 	one := tally{
 		span: c.during(), changes: c.changes, weight: c.weight,
-		command: c.command, grouped: c.grouped, indirect: familyOfEffect[c.op] != family,
+		command: c.command, grouped: c.grouped, lone: !c.grouped, indirect: familyOfEffect[c.op] != family,
 		common: keyshape.Common(t.common, c.key),
 	}
 	if t.span == (span{}) {
