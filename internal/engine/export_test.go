@@ -2,6 +2,7 @@ package engine
 
 import (
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -65,3 +66,11 @@ func (e *Engine) Check() error {
 // StopHousekeeping ends the goroutine that takes snapshots and removes history by the system's
 // timers. The test calls SaveIfDue, RemoveExpired and Prune by its own clock.
 func (e *Engine) StopHousekeeping() { e.keeper.StopScheduler() }
+
+// HideKeys blanks the watch's own list of keys until show is called. Code that reads the keys in
+// that list meanwhile panics.
+func (w *Watch) HideKeys() (show func()) {
+	hidden := slices.Clone(w.keys)
+	clear(w.keys)
+	return func() { copy(w.keys, hidden) }
+}

@@ -3,52 +3,48 @@ package engine_test
 import (
 	"fmt"
 	"testing"
-	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
 	"github.com/kevydb/kevy/internal/testkit/gate"
 )
 
-// busyFor returns how much CPU time this process has used. Other work on the machine is not
-// included.
-func busyFor(t *testing.T) time.Duration {
-	t.Helper()
-	var u unix.Rusage
-	if err := unix.Getrusage(unix.RUSAGE_SELF, &u); err != nil {
-		t.Fatal(err)
-	}
-	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
-}
-
-// TestWatchManyKeys: the cost of watching a key does not grow with the number of keys watched
-// before.
+// TestWatchManyKeys checks that Add tells a new key from a watched one without reading the keys
+// watched before. Otherwise a WATCH of many keys would take quadratic time.
 func TestWatchManyKeys(t *testing.T) {
-	const few, many = 8000, 128_000
+	const rounds, perRound = 8, 1000
 	s := gate.Open(t, crashfs.New(), 2, &gate.Clock{MS: 1_800_000_000_000})
 	defer s.Close()
-	watch := func(n int) time.Duration {
-		w := s.E.NewWatch()
-		began := busyFor(t)
-		for i := range n {
+
+	w := s.E.NewWatch()
+	for n := 0; n < rounds*perRound; n += perRound {
+		show := w.HideKeys()
+		for i := n; i < n+perRound; i++ {
 			w.Add(0, fmt.Appendf(nil, "key:%d", i))
 			w.Add(0, fmt.Appendf(nil, "key:%d", i/2)) // this key is watched already
 		}
-		took := busyFor(t) - began
-		if got := w.Memory(1) - w.Memory(0); got != n {
-			t.Fatalf("%d keys are watched, want %d", got, n)
-		}
-		w.Clear()
-		return took
+		show()
 	}
-	small := watch(few)
-	for range 4 {
-		small = min(small, watch(few))
+	if got := w.Memory(1) - w.Memory(0); got != rounds*perRound {
+		t.Errorf("%d keys are watched, want %d", got, rounds*perRound)
 	}
-	// 16 times as many keys take 16 times as long. They would take 256 times as long if each key
-	// were compared with all before it.
-	if large := watch(many); large > 100*small {
-		t.Errorf("%d keys take %v, %d take %v", few, small, many, large)
+	w.Clear()
+}
+
+// BenchmarkWatch watches many keys and forgets them again. The cost of a key should grow only with
+// the cache misses of a larger table.
+func BenchmarkWatch(b *testing.B) {
+	for _, n := range []int{8000, 128_000, 2_048_000} {
+		b.Run(fmt.Sprint(n), func(b *testing.B) {
+			s := gate.Open(b, crashfs.New(), 2, &gate.Clock{MS: 1_800_000_000_000})
+			defer s.Close()
+			w := s.E.NewWatch()
+			for b.Loop() {
+				for i := range n {
+					w.Add(0, fmt.Appendf(nil, "key:%d", i))
+				}
+				w.Clear()
+			}
+			b.ReportMetric(float64(b.Elapsed())/float64(b.N*n), "ns/key")
+		})
 	}
 }
