@@ -163,7 +163,7 @@ func TestDamagedOnItsWay(t *testing.T) {
 	for _, checks := range []bool{true, false} {
 		var damaging, readBack atomic.Bool
 		bucket := &plainStore{objects: map[string][]byte{}, checks: checks, onItsWay: func(name string, b []byte) {
-			if damaging.Load() && strings.Contains(name, "/shard-") {
+			if damaging.Load() && strings.Contains(name, "/shard-") && len(b) > 0 { // a cancelled upload is empty
 				b[len(b)-1] ^= 1
 			}
 		}}
