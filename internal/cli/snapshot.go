@@ -251,11 +251,11 @@ func (t *tool) createSet(o *snapshotOptions) int {
 	}
 
 	// Keep everything else. What may be deleted is decided by the server that uses the directory,
-	// with its configuration.
+	// with its configuration. That includes expired keys, whose old values its feed may record.
 	everything := upkeep.Policy{Keep: math.MaxInt32, LogKeepTime: math.MaxInt64}
 	e, _, err := engine.Open(engine.Options{
 		Log:       log.Options{Dir: dir, Follower: true}, // the directory of a replica stays one
-		Snapshots: &everything, DigestSets: true,
+		Snapshots: &everything, DigestSets: true, NoActiveExpiry: true,
 	})
 	if err != nil {
 		return t.fail(explainUse(err))

@@ -5,13 +5,16 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/testkit/gate"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
+	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/snapshot"
 )
 
@@ -186,5 +189,25 @@ func TestSnapshotOfReplica(t *testing.T) {
 	if after := list(); after.Tail != before.Tail || len(after.Generations) != len(before.Generations) {
 		t.Errorf("the log ends at %s in generation %d, before at %s in %d", after.Tail, len(after.Generations), before.Tail,
 			len(before.Generations))
+	}
+}
+
+// TestSnapshotLeavesExpiredKeys checks that a snapshot of a stopped directory adds nothing to the
+// log. The server deletes expired keys, because only it knows which old values the feed records.
+func TestSnapshotLeavesExpiredKeys(t *testing.T) {
+	t.Chdir(t.TempDir())
+	clock := &gate.Clock{MS: 1_000_000_000_000}
+	s := gate.Open(t, vfs.OS(), 1, clock)
+	s.Do("SET k v EX 1")
+	want := s.Cursors()
+	s.Close()
+
+	if code, _, errs := kevy("snapshot", "create", gate.Dir); code != exitOK {
+		t.Fatalf("exit code %d: %s", code, errs)
+	}
+	s = gate.Open(t, vfs.OS(), 1, clock)
+	defer s.Close()
+	if got := s.Cursors(); !slices.Equal(got, want) {
+		t.Errorf("the log ends at %v, want %v", got, want)
 	}
 }

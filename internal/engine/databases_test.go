@@ -26,12 +26,12 @@ func openDatabases(t *testing.T, fs vfs.FS, shards int, clock *gate.Clock) *gate
 	t.Helper()
 	e, _, err := engine.Open(engine.Options{
 		Now: clock.Now, Databases: 16,
-		Log: log.Options{FS: fs, Dir: gate.Dir, Shards: shards, Policy: log.EverySec, SegmentBytes: 64 << 10},
+		Log:            log.Options{FS: fs, Dir: gate.Dir, Shards: shards, Policy: log.EverySec, SegmentBytes: 64 << 10},
+		NoActiveExpiry: true,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	e.SetActiveExpire(false)
 	return gate.Over(t, e, fs, clock)
 }
 

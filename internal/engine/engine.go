@@ -61,6 +61,9 @@ type Options struct {
 	// AwaitOldValues keeps the expirer from deleting keys until SetOldValues is called. Keys that have
 	// expired while the store was closed then get their old values too.
 	AwaitOldValues bool
+	// NoActiveExpiry opens the store as after SetActiveExpire(false). To call that after Open is too
+	// late for keys that have expired while the store was closed: the expirer has already begun.
+	NoActiveExpiry bool
 	// Loading, if set, shows the progress of Open and can stop it.
 	Loading *Loading
 	// Ceiling, if set, measures how far the process is from being killed. A start or a full copy that
@@ -295,6 +298,7 @@ func (e *Engine) start(rep *Report) error {
 	if e.opt.readOnly {
 		e.isReplica.Store(true) // nothing is written, expired or evicted
 	}
+	e.activeExpiryOff.Store(e.opt.NoActiveExpiry)
 	e.expirer = newExpirer(e)
 	e.nextExpiry.Store(0)
 	go e.expirer.run()

@@ -129,7 +129,6 @@ func TestReadsGoOn(t *testing.T) {
 		"redis.call(\"HGET\", KEYS[2], \"f\"), redis.call(\"GET\", KEYS[3])}' 3 due h a"} {
 		fs := faultfs.New(crashfs.New())
 		s := gate.Open(t, fs, 2, &gate.Clock{MS: 1_800_000_000_000})
-		s.E.SetActiveExpire(false)
 		for _, l := range []string{"SET due 1 PX 5", "HSET h f 1 g 2", "HPEXPIRE h 5 FIELDS 1 f", "SET a 2"} {
 			s.Do(l)
 		}

@@ -62,12 +62,12 @@ func openLarge(t *testing.T, fs vfs.FS) *largeStore {
 	clock := &gate.Clock{MS: 1_800_000_000_000}
 	e, _, err := engine.Open(engine.Options{
 		Now: clock.Now, Databases: 16,
-		Log: log.Options{FS: fs, Dir: gate.Dir, Shards: 3, Policy: log.EverySec, Rand: func() uint64 { return 7 }},
+		Log:            log.Options{FS: fs, Dir: gate.Dir, Shards: 3, Policy: log.EverySec, Rand: func() uint64 { return 7 }},
+		NoActiveExpiry: true,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	e.SetActiveExpire(false)
 	s := &largeStore{Store: gate.Over(t, e, fs, clock), changed: map[string]bool{}}
 	s.host.Claims = func(some bool) {
 		if some {

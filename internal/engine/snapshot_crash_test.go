@@ -26,11 +26,12 @@ func lean(t *testing.T, fs vfs.FS, clock *gate.Clock) *gate.Store {
 	e, _, err := engine.Open(engine.Options{
 		Now: clock.Now, Snapshots: &upkeep.Policy{Keep: 1},
 		Log: log.Options{FS: fs, Dir: gate.Dir, Shards: 2, Policy: log.EverySec, SegmentBytes: 66 << 10, Window: 1},
+
+		NoActiveExpiry: true,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	e.SetActiveExpire(false)
 	return gate.Over(t, e, fs, clock)
 }
 

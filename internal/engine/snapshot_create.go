@@ -80,12 +80,12 @@ func RemoveStore(fsys vfs.FS, dir string, keep bool) error {
 func create(o Options, shards []*keyspaces.Shard) ([]log.Cursor, error) {
 	// The digests cost nobody time, because nobody else uses the store.
 	o.Log.Shards, o.DigestSets = len(shards), true
+	o.NoActiveExpiry = true // keys past their deadline stay as they are
 	e, _, err := Open(o)
 	if err != nil {
 		keyspaces.ReleaseAll(shards)
 		return nil, err
 	}
-	e.SetActiveExpire(false) // keys past their deadline stay as they are
 	var cursors []log.Cursor
 	for i, sh := range e.shards {
 		sh.locked(func() {

@@ -86,12 +86,12 @@ func (p *past) reopen(err error) {
 	}
 	e, _, err := engine.Open(engine.Options{
 		Now: p.s.Clock.Now, Snapshots: &upkeep.Policy{Keep: 100, LogKeepBytes: 1 << 30},
-		Log: log.Options{FS: p.fs, Dir: gate.Dir, Shards: shards, SegmentBytes: 66 << 10, Policy: log.Always},
+		Log:            log.Options{FS: p.fs, Dir: gate.Dir, Shards: shards, SegmentBytes: 66 << 10, Policy: log.Always},
+		NoActiveExpiry: true,
 	})
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	e.SetActiveExpire(false)
 	p.s = gate.Over(p.t, e, p.fs, p.s.Clock)
 }
 

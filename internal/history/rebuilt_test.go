@@ -187,9 +187,9 @@ func killedAt(t *testing.T, at int) (after *crashfs.FS) {
 	ffs := faultfs.New(base)
 	e, _, err := engine.Open(engine.Options{
 		Now: clock.Now, Log: log.Options{FS: ffs, Dir: gate.Dir, Shards: 2, Policy: log.Always},
+		NoActiveExpiry: true,
 	})
 	must(t, err)
-	e.SetActiveExpire(false)
 	s := gate.Over(t, e, ffs, clock)
 	s.Do("MSET a 1 b 2 c 3 d 4")
 	must(t, s.E.Snapshots().Save())

@@ -75,11 +75,11 @@ func (l *life) open() {
 			FS: disk, Dir: gate.Dir, Shards: shards, SegmentBytes: cmp.Or(l.segmentBytes, 66<<10), Window: 1,
 			Policy: log.EverySec,
 		},
+		NoActiveExpiry: true,
 	})
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	e.SetActiveExpire(false)
 	l.s = gate.Over(l.t, e, l.fs, l.s.Clock)
 	l.o.Store = l.store
 	src := archive.Source{

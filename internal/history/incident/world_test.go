@@ -47,10 +47,11 @@ func (w *world) openStore(t testing.TB) *store {
 	e, _, err := engine.Open(engine.Options{
 		Databases: 2, Now: w.nowMS.Load, Snapshots: &upkeep.Policy{History: 48 * time.Hour},
 		Log: log.Options{FS: vfs.NewMem(), Dir: "data", Shards: 2, HashSeed: 1, Policy: log.No, SealAfter: 48 * time.Hour},
+
+		NoActiveExpiry: true,
 	})
 	must(t, err)
 	t.Cleanup(func() { must(t, e.Close(true)) })
-	e.SetActiveExpire(false)
 	s := &store{Engine: e, t: t, ctx: e.NewCtx()}
 	s.ctx.W = new(resp.Writer)
 	return s

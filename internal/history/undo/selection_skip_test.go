@@ -221,11 +221,11 @@ func (s *randomStore) fillHistory() {
 	s.nowMS.Store(randomStartMS)
 	s.engine, _, err = engine.Open(engine.Options{
 		Databases: 2, Now: s.nowMS.Load, Snapshots: &upkeep.Policy{LogKeepBytes: 1 << 30},
-		Log: log.Options{FS: vfs.NewMem(), Dir: "data", Shards: 1 + s.IntN(3), HashSeed: 1 + s.Uint64N(100)},
+		Log:            log.Options{FS: vfs.NewMem(), Dir: "data", Shards: 1 + s.IntN(3), HashSeed: 1 + s.Uint64N(100)},
+		NoActiveExpiry: true,
 	})
 	s.must(err)
 	s.t.Cleanup(func() { s.must(s.engine.Close(true)) })
-	s.engine.SetActiveExpire(false)
 	s.nowMS.Add(10)
 
 	for range 120 {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/testkit/gate"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 )
@@ -83,6 +84,30 @@ func TestRecordOfDatabases(t *testing.T) {
 			if c.at.took(o) {
 				t.Errorf("%s: an import of %s %d continues", c.what, o.which(), o.DB)
 			}
+		}
+	}
+}
+
+// TestContinueWithExpiredKey continues an import whose key has expired meanwhile. To delete that
+// key would move the end of the log, and the directory would be refused as written to. The expirer
+// runs on its own goroutine, so the test gives it many chances.
+func TestContinueWithExpiredKey(t *testing.T) {
+	fs := vfs.NewMem()
+	s := gate.Open(t, fs, 1, &gate.Clock{MS: 1_000_000_000_000})
+	s.Do("SET k v EX 1")
+	left := position{Replid: "abc", Tails: s.Cursors()}
+	s.Close()
+
+	for try := range 20 {
+		if err := left.write(fs, gate.Dir); err != nil {
+			t.Fatal(err)
+		}
+		d, err := oldDir(&Options{FS: fs, To: gate.Dir})
+		if err != nil {
+			t.Fatalf("try %d: %v", try, err)
+		}
+		if err := d.e.Close(true); err != nil {
+			t.Fatal(err)
 		}
 	}
 }

@@ -47,11 +47,11 @@ func fillServer(ctx context.Context, o *Options, r *Result, load func(target) er
 func replayInMemory(o *Options, load func(target) error) (*engine.Engine, error) {
 	e, _, err := engine.Open(engine.Options{
 		Databases: o.count(), Log: log.Options{FS: vfs.NewMem(), Dir: "mem", Shards: 1, Ephemeral: true},
+		NoActiveExpiry: true,
 	})
 	if err != nil {
 		return nil, err
 	}
-	e.SetActiveExpire(false)
 	if err := load(newStore(e)); err != nil {
 		return nil, errors.Join(err, e.Close(false))
 	}

@@ -105,12 +105,12 @@ func newDir(o *Options) (*dir, error) {
 	}
 	e, _, err := engine.Open(engine.Options{
 		Logger: o.Logger, Databases: o.count(),
-		Log: log.Options{FS: o.FS, Dir: o.To, Shards: len(from), RestoredFrom: from},
+		Log:            log.Options{FS: o.FS, Dir: o.To, Shards: len(from), RestoredFrom: from},
+		NoActiveExpiry: true, // expired keys stay until the directory is served or the source deletes them
 	})
 	if err != nil {
 		return nil, err
 	}
-	e.SetActiveExpire(false) // expired keys stay until the directory is served or the source deletes them
 	return &dir{store: newStore(e), fs: o.FS, path: o.To, existed: existed}, nil
 }
 
@@ -118,11 +118,11 @@ func newDir(o *Options) (*dir, error) {
 func oldDir(o *Options) (*dir, error) {
 	e, _, err := engine.Open(engine.Options{
 		Logger: o.Logger, Databases: o.count(), Log: log.Options{FS: o.FS, Dir: o.To},
+		NoActiveExpiry: true,
 	})
 	if err != nil {
 		return nil, err
 	}
-	e.SetActiveExpire(false)
 	d := &dir{store: newStore(e), fs: o.FS, path: o.To}
 	if d.from, err = takeRecord(o.FS, o.To); err == nil && (!d.from.at(d.tails()) || !d.from.took(o)) {
 		err = fmt.Errorf("%s has been written to since it was left by an import that followed, or other databases were "+

@@ -142,6 +142,8 @@ func begin(ctx context.Context, o *Options) (*copier, error) {
 	e, _, err := engine.Open(engine.Options{
 		Logger: o.From.Logger,
 		Log:    log.Options{FS: o.FS, Dir: o.To, Shards: len(tails), RestoredFrom: tails},
+
+		NoActiveExpiry: true, // the source expires keys and sends the DELs
 	})
 	if err != nil {
 		return nil, err
@@ -152,7 +154,6 @@ func begin(ctx context.Context, o *Options) (*copier, error) {
 }
 
 func newCopier(o *Options, e *engine.Engine) *copier {
-	e.SetActiveExpire(false) // the source expires keys and sends the DELs
 	return &copier{o: o, e: e, ready: make(map[int]bool)}
 }
 

@@ -36,7 +36,10 @@ func resume(o *Options) (*copier, error) {
 	if !vfs.HasRecord(o.FS, name) {
 		return nil, nil
 	}
-	e, _, err := engine.Open(engine.Options{Logger: o.From.Logger, Log: log.Options{FS: o.FS, Dir: o.To}})
+	e, _, err := engine.Open(engine.Options{
+		Logger: o.From.Logger, Log: log.Options{FS: o.FS, Dir: o.To},
+		NoActiveExpiry: true, // a deletion would move the tails away from those in the record
+	})
 	if err != nil {
 		return nil, err
 	}

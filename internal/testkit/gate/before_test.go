@@ -91,11 +91,11 @@ func openSeveral(t *testing.T) *Store {
 	fs, clock := crashfs.New(), &Clock{MS: start}
 	e, _, err := engine.Open(engine.Options{
 		Now: clock.Now, Databases: 4, Log: log.Options{FS: fs, Dir: Dir, Shards: 3, Policy: log.EverySec},
+		NoActiveExpiry: true,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	e.SetActiveExpire(false)
 	return Over(t, e, fs, clock)
 }
 

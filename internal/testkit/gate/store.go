@@ -48,13 +48,13 @@ const Dir = "data"
 func Open(t testing.TB, fs vfs.FS, shards int, clock *Clock) *Store {
 	t.Helper()
 	e, _, err := engine.Open(engine.Options{
-		Now: clock.Now,
-		Log: log.Options{FS: fs, Dir: Dir, Shards: shards, Policy: log.EverySec, SegmentBytes: 64 << 10},
+		Now:            clock.Now,
+		Log:            log.Options{FS: fs, Dir: Dir, Shards: shards, Policy: log.EverySec, SegmentBytes: 64 << 10},
+		NoActiveExpiry: true,
 	})
 	if err != nil {
 		t.Fatalf("open: %v", err)
 	}
-	e.SetActiveExpire(false)
 	return Over(t, e, fs, clock)
 }
 
