@@ -42,6 +42,7 @@ const snapshotCreateHelp = `Usage: kevy snapshot create DIR [flags]
        kevy snapshot create --addr SERVER [flags]
 
 Takes a snapshot of a data directory that is not in use, or asks a server to take one.
+In DIR, expired keys stay until a server starts with the directory.
 `
 
 const snapshotPruneHelp = `Usage: kevy snapshot prune DIR [flags]
