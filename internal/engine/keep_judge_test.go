@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io/fs"
 	"math"
+	"math/rand/v2"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -21,6 +22,12 @@ type judge struct {
 	logged   int64     // about the bytes of all frames so far
 	flushes  []int64
 	events   []string
+
+	// picks chooses the states to read. Its draws depend on when segments end, so they must not change
+	// what the operator does with a seed.
+	picks *rand.Rand
+	// longSteps are the times that divide the history from before the limit was last lowered.
+	longSteps []int64
 
 	sinceMS   int64 // history_since at the last look
 	erasedMS  int64 // the last PAST.FORGET
@@ -53,6 +60,25 @@ func (j *judge) flushedIn(fromMS, toMS int64) bool {
 	return slices.ContainsFunc(j.flushes, func(ms int64) bool { return fromMS < ms && ms <= toMS })
 }
 
+// noteLongSteps remembers where history can begin, now that the limit has been lowered.
+func (m *month) noteLongSteps() {
+	m.longSteps = nil
+	for _, set := range m.E.Pruner().Retained() {
+		m.longSteps = append(m.longSteps, set.TimeMS)
+	}
+	m.longSteps = append(m.longSteps, m.Clock.Now())
+}
+
+// longStepIn returns the bytes of the last long step that lies between two times, or 0.
+func (j *judge) longStepIn(fromMS, toMS int64) (bytes int64) {
+	for i := 1; i < len(j.longSteps); i++ {
+		if begin, end := j.longSteps[i-1], j.longSteps[i]; fromMS <= begin && end <= toMS {
+			bytes = j.at(end).logged - j.at(begin).logged
+		}
+	}
+	return bytes
+}
+
 func (m *month) fail(format string, args ...any) {
 	m.t.Helper()
 	m.t.Fatalf("at %d: %s\n%+v\n%+v\nafter %q", m.Clock.Now(), fmt.Sprintf(format, args...), m.policy,
@@ -68,10 +94,14 @@ func (m *month) judgeRemoval() {
 		return
 	}
 
-	// History is above its limit when a flush has been exempt, or when the limit was lowered.
+	// A step can only go as a whole. One that was taken under a limit of 3 MB has 200 KB, which is
+	// more than a quarter of the log that fits into 1 MB.
 	before, after := m.logged-m.at(oldMS).logged, m.logged-m.at(m.sinceMS).logged
+	rest := after + m.longStepIn(oldMS, m.sinceMS)
+
+	// History is above its limit when a flush has been exempt, or when the limit was lowered.
 	excused := m.changedMS == m.Clock.Now() || m.flushedIn(oldMS, m.sinceMS)
-	if after < s.HistoryMost/2 || (before-after > before/4 && !excused) {
+	if rest < s.HistoryMost/2 || (before-rest > before/4 && !excused) {
 		m.fail("the exact history falls from %d to %d bytes", before, after)
 	}
 	if m.policy.HistoryBytes == 0 && m.flushedIn(max(oldMS, keepFromMS, m.changedMS), m.sinceMS) {
@@ -107,14 +137,14 @@ func (m *month) judgeHour() (files int) {
 	h, err := history.Live(m.t.Context(), m.E)
 	noError(m.t, err)
 	fromMS := max(m.sinceMS, m.instants[0].ms)
-	m.read(h, fromMS+m.rng.Int64N(now-fromMS+1))
+	m.read(h, fromMS+m.picks.Int64N(now-fromMS+1))
 	if len(s.Moments) > 0 {
-		if ms := s.Moments[m.rng.IntN(len(s.Moments))]; ms >= m.instants[0].ms {
+		if ms := s.Moments[m.picks.IntN(len(s.Moments))]; ms >= m.instants[0].ms {
 			m.read(h, ms)
 		}
 	}
-	if m.rng.IntN(24) == 0 {
-		m.readArchive(max(m.erasedMS, m.instants[0].ms, now-m.rng.Int64N(6*hourMS)))
+	if m.picks.IntN(24) == 0 {
+		m.readArchive(max(m.erasedMS, m.instants[0].ms, now-m.picks.Int64N(6*hourMS)))
 	}
 	return files
 }

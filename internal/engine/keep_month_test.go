@@ -2,7 +2,9 @@ package engine_test
 
 import (
 	"fmt"
+	"hash/crc32"
 	"math/rand/v2"
+	"os"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -52,6 +54,20 @@ func TestMonth(t *testing.T) {
 	for _, load := range monthLoads {
 		for seed := range seeds {
 			t.Run(fmt.Sprint(load.name, "/", seed), func(t *testing.T) { newMonth(t, load, seed).run(days) })
+		}
+	}
+}
+
+// TestLowerLimit lets a history shrink that was written under a much greater limit.
+func TestLowerLimit(t *testing.T) {
+	tier.Long(t)
+	m := newMonth(t, monthLoad{writes: func(int) int { return 100 }}, 0)
+	for _, limit := range []int64{monthLimit * 7 / 4, monthLimit / 2} {
+		p := m.policy
+		p.HistoryBytes = limit
+		m.setPolicy(p)
+		for hour := range 24 {
+			m.liveHour(hour)
 		}
 	}
 }
@@ -115,9 +131,11 @@ func defaultPolicy() upkeep.Policy {
 }
 
 func newMonth(t *testing.T, load monthLoad, seed uint64) *month {
+	stream := uint64(crc32.ChecksumIEEE([]byte(os.Getenv("SEED") + load.name)))
 	m := &month{
-		t: t, load: load, rng: rand.New(rand.NewPCG(seed, uint64(len(load.name)))), restarts: seed != 1,
-		disk: &monthDisk{FS: vfs.OS()}, dir: t.TempDir(), policy: defaultPolicy(),
+		t: t, load: load, rng: rand.New(rand.NewPCG(seed, stream)), restarts: seed != 1,
+		judge: judge{picks: rand.New(rand.NewPCG(stream, seed))},
+		disk:  &monthDisk{FS: vfs.OS()}, dir: t.TempDir(), policy: defaultPolicy(),
 		bucket: archive.NewFileStore(&monthDisk{FS: vfs.OS()}, t.TempDir()),
 	}
 	m.open(&gate.Clock{MS: 1_800_000_000_000})
@@ -218,8 +236,13 @@ func (m *month) setPolicy(p upkeep.Policy) {
 	if p.History != m.policy.History || p.HistoryBytes != m.policy.HistoryBytes || p.MaxAge != m.policy.MaxAge {
 		m.changedMS = m.Clock.Now()
 	}
+	most := m.E.Snapshots().Status().Space.HistoryMost
 	m.policy = p
 	m.E.Snapshots().SetPolicy(p)
+	if m.E.Snapshots().Status().Space.HistoryMost < most {
+		m.noteLongSteps()
+	}
+	m.judgeRemoval()
 }
 
 // interfere does what an operator or an accident might.
@@ -256,5 +279,4 @@ func (m *month) interfere() {
 	m.events = append(m.events, fmt.Sprintf("%d: action %d", m.Clock.Now(), action))
 	m.record()
 	m.setPolicy(p)
-	m.judgeRemoval()
 }
