@@ -94,8 +94,8 @@ func (m *month) judgeRemoval() {
 		return
 	}
 
-	// A step can only go as a whole. One that was taken under a limit of 3 MB has 200 KB, which is
-	// more than a quarter of the log that fits into 1 MB.
+	// A step can only go as a whole. One that was taken under a limit of 8 MB is more than half of
+	// the log that fits into 1 MB, so each removal may miss both bounds by one such step.
 	before, after := m.logged-m.at(oldMS).logged, m.logged-m.at(m.sinceMS).logged
 	rest := after + m.longStepIn(oldMS, m.sinceMS)
 

@@ -62,7 +62,7 @@ func TestMonth(t *testing.T) {
 func TestLowerLimit(t *testing.T) {
 	tier.Long(t)
 	m := newMonth(t, monthLoad{writes: func(int) int { return 100 }}, 0)
-	for _, limit := range []int64{monthLimit * 7 / 4, monthLimit / 2} {
+	for _, limit := range []int64{4 * monthLimit, monthLimit / 2} {
 		p := m.policy
 		p.HistoryBytes = limit
 		m.setPolicy(p)
