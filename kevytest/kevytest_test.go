@@ -85,7 +85,7 @@ func TestOtherModule(t *testing.T) {
 	}
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		"go.mod": "module example.com/shop\n\ngo 1.26.0\n\nrequire github.com/kevydb/kevy v0.0.0\n\n" +
+		"go.mod": "module example.com/shop\n\ngo 1.27.0\n\nrequire github.com/kevydb/kevy v0.0.0\n\n" +
 			"replace github.com/kevydb/kevy => " + root + "\n",
 		"shop_test.go": `package shop
 

@@ -18,7 +18,7 @@ jobs:
 
   build:
     runs-on: ubuntu-24.04
-    container: golang:1.26-bookworm # the drop-in's shell is Debian's
+    container: golang:1.27-bookworm # the drop-in's shell is Debian's
     steps:
       - uses: actions/checkout@v4
       - uses: azure/setup-helm@v4

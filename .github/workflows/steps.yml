@@ -25,7 +25,7 @@ jobs:
     # The script installs Debian's packages. The runner has Ubuntu, and a containerd.io that conflicts
     # with docker.io.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       # The tests make namespaces, mounts and control groups. --init reaps the servers that have detached.
       options: --privileged --cgroupns=host --init
     steps:
@@ -34,7 +34,7 @@ jobs:
           fetch-depth: 0 # the tests build the released versions
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v2 # the steps install other servers with it
         with:
           init-shell: none

@@ -22,7 +22,7 @@ import (
 )
 
 // module is what is built, at a fixed version.
-const module = "github.com/versity/versitygw/cmd/versitygw@v1.8.0"
+const module = "github.com/versity/versitygw/cmd/versitygw@v1.12.0"
 
 // Keys of the server's only user; Start puts them into the environment.
 const (

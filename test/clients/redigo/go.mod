@@ -1,5 +1,5 @@
 module github.com/kevydb/kevy/test/clients/redigo
 
-go 1.26.0
+go 1.27.0
 
 require github.com/gomodule/redigo v1.9.3
