@@ -161,11 +161,12 @@ func (w waiting) block(c *call) error {
 	var claim, done chan struct{}
 	waiter := w.e.RunBlocking(c.ctx, &c.ticket, func() *engine.Waiter {
 		claim, done = make(chan struct{}, 1), make(chan struct{})
-		return &engine.Waiter{Ticket: engine.Ticket{Author: c.ticket.Author}, Client: engine.Client{
+		return &engine.Waiter{
+			Ticket:  engine.Ticket{Author: c.ticket.Author},
 			Claim:   func() bool { return tryFill(claim) },
 			Unclaim: func() { <-claim },
 			Done:    func(*engine.Waiter) { close(done) },
-		}}
+		}
 	})
 	if waiter == nil { // there was something
 		return nil

@@ -56,7 +56,7 @@ func openDirectory(_ context.Context, place string) (loan.Place, error) {
 	if _, err := os.Stat(filepath.Join(place, "ARCHIVE")); err == nil || strings.Contains(place, "://") {
 		return loan.Place{}, errors.New(`an archive needs: import _ "github.com/kevydb/kevy/kevyarchive"`)
 	}
-	return loan.Place{Source: history.Source{Dir: filepath.ToSlash(place)}, Close: func() {}}, nil
+	return loan.Place{Dir: filepath.ToSlash(place), Close: func() {}}, nil
 }
 
 // Close closes the files, as soon as the running calls have ended. Each State stays open.

@@ -7,7 +7,6 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/past"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/state"
@@ -85,7 +84,7 @@ func lookupPast(args [][]byte) (*command.Command, error) {
 }
 
 func (s *Store) past() *past.Past {
-	return &past.Past{Reach: history.Reach{Engine: s.e}, Admit: s.admitRestore, Fits: s.fits}
+	return &past.Past{Engine: s.e, Admit: s.admitRestore, Fits: s.fits}
 }
 
 // admitRestore makes room for a group of a restore, as for any other write.

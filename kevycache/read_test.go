@@ -113,8 +113,7 @@ func TestHangingLoad(t *testing.T) {
 		if got := get(c, "user:1", "third"); got != "first" {
 			t.Errorf("the slow load has not stored its value: got %q", got)
 		}
-		time.Sleep(time.Hour)
-		synctest.Wait() // a sleep does not order the last load before the read of the map
+		synctest.Sleep(time.Hour) // time.Sleep would not order the last load before the read of the map
 		if len(c.flights) > 0 {
 			t.Errorf("loads are left: %v", c.flights)
 		}

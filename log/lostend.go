@@ -32,8 +32,8 @@ func (s *shardScan) endAtStart() error {
 	}
 	first := s.man.Lineage[0]
 	seg := &segment{
-		segmentHeader: segmentHeader{shard: s.shard, number: s.man.FirstLive, generation: first.Generation},
-		fs:            s.fs, dir: s.dir, absent: true,
+		shard: s.shard, number: s.man.FirstLive, generation: first.Generation,
+		fs: s.fs, dir: s.dir, absent: true,
 	}
 	s.segs, s.size, s.end = []*segment{seg}, headerBytes, tailState{pos: headerBytes}
 	s.lost = s.damage[len(s.damage)-1]

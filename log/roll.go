@@ -235,7 +235,7 @@ func openSegment(fsys vfs.FS, dir string, number uint64, alloc int64) (*nextSegm
 	if err := f.Preallocate(0, alloc); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
-	seg := &segment{segmentHeader: segmentHeader{number: number}, fs: fsys, dir: dir}
+	seg := &segment{number: number, fs: fsys, dir: dir}
 	return &nextSegment{seg: seg, file: f, alloc: alloc}, nil
 }
 

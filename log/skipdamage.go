@@ -98,7 +98,7 @@ func (l *Log) dropSkipped(keep uint64) (gone []*segment) {
 		return nil
 	}
 	for _, n := range l.skipped {
-		s := &segment{segmentHeader: segmentHeader{number: n}, fs: l.fs, dir: l.path}
+		s := &segment{number: n, fs: l.fs, dir: l.path}
 		s.sealed.Store(true) // so that remove removes both the sealed and the raw file
 		gone = append(gone, s)
 	}

@@ -13,10 +13,10 @@ func TestPlanHistory(t *testing.T) {
 	now := 100 * hour
 	// Sets a to f are ten hours apart and have 10 bytes each, with 100 bytes of log between two of
 	// them. The empty store comes before them.
-	sets := []Candidate{{Set: Set{TimeMS: now - 70*hour}, Reachable: true, AllBytes: 700}}
+	sets := []Candidate{{TimeMS: now - 70*hour, Reachable: true, AllBytes: 700}}
 	for i, id := range []string{"a", "b", "c", "d", "e", "f"} {
 		sets = append(sets, Candidate{
-			Set:       Set{ID: id, TimeMS: now - int64(60-10*i)*hour, Shards: []ShardSet{{Bytes: 10}}},
+			ID: id, TimeMS: now - int64(60-10*i)*hour, Shards: []ShardSet{{Bytes: 10}},
 			Reachable: true, AllBytes: int64(600 - 100*i), InUse: id == "f",
 		})
 	}

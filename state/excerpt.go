@@ -12,7 +12,7 @@ type Excerpt struct {
 // Excerpt freezes the given keys, in constant time for each. Close the excerpt when done: until
 // then it keeps memory as a View does.
 func (ks *Keyspace) Excerpt(keys [][]byte) *Excerpt {
-	x := &Excerpt{Keyspace: Keyspace{Limits: ks.Limits, seed: ks.seed, a: ks.a, idx: newIndex(ks.a, ks.seed)}, owner: ks}
+	x := &Excerpt{Limits: ks.Limits, seed: ks.seed, a: ks.a, idx: newIndex(ks.a, ks.seed), owner: ks}
 	var hashes []uint64
 	for _, key := range keys {
 		h := Hash(ks.seed, key)

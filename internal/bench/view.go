@@ -50,17 +50,16 @@ func View(ctx context.Context, t *Target, o FeedOptions) ([]ViewRow, error) {
 }
 
 func viewMedians(name string, rows []ViewRow) ViewRow {
-	r := ViewRow{
-		Name: name,
-		Rate: MedianOf(rows, func(r ViewRow) float64 { return r.Rate }),
-		P50:  MedianOf(rows, func(r ViewRow) float64 { return r.P50 }),
-		P99:  MedianOf(rows, func(r ViewRow) float64 { return r.P99 }),
-		Max:  MedianOf(rows, func(r ViewRow) float64 { return r.Max }),
-		Open: MedianOf(rows, func(r ViewRow) float64 { return r.Open }),
+	return ViewRow{
+		Name:   name,
+		Rate:   MedianOf(rows, func(r ViewRow) float64 { return r.Rate }),
+		P50:    MedianOf(rows, func(r ViewRow) float64 { return r.P50 }),
+		P99:    MedianOf(rows, func(r ViewRow) float64 { return r.P99 }),
+		Max:    MedianOf(rows, func(r ViewRow) float64 { return r.Max }),
+		Open:   MedianOf(rows, func(r ViewRow) float64 { return r.Open }),
+		Server: MedianOf(rows, func(r ViewRow) float64 { return r.Server }),
+		Client: MedianOf(rows, func(r ViewRow) float64 { return r.Client }),
 	}
-	r.Server = MedianOf(rows, func(r ViewRow) float64 { return r.Server })
-	r.Client = MedianOf(rows, func(r ViewRow) float64 { return r.Client })
-	return r
 }
 
 // viewRound overwrites for o.Time.

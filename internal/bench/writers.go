@@ -69,11 +69,13 @@ func measureWriters(ctx context.Context, o *FeedOptions, cases []writersCase) ([
 	}
 	var rows []WritersRow
 	for i, k := range cases {
-		row := WritersRow{Name: k.name, Feed: k.feed, Consumers: k.consumers}
-		row.Rate = MedianOf(results[i], func(r WritersRow) float64 { return r.Rate })
-		row.Frames = MedianOf(results[i], func(r WritersRow) float64 { return r.Frames })
-		row.Server = MedianOf(results[i], func(r WritersRow) float64 { return r.Server })
-		row.Client = MedianOf(results[i], func(r WritersRow) float64 { return r.Client })
+		row := WritersRow{
+			Name: k.name, Feed: k.feed, Consumers: k.consumers,
+			Rate:   MedianOf(results[i], func(r WritersRow) float64 { return r.Rate }),
+			Frames: MedianOf(results[i], func(r WritersRow) float64 { return r.Frames }),
+			Server: MedianOf(results[i], func(r WritersRow) float64 { return r.Server }),
+			Client: MedianOf(results[i], func(r WritersRow) float64 { return r.Client }),
+		}
 		rows = append(rows, row)
 		rows[i].Ratio, rows[i].CPURatio = ratio(row.Rate, rows[0].Rate), ratio(row.Server, rows[0].Server)
 	}

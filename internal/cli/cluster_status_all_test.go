@@ -8,7 +8,6 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/replgroup"
-	"github.com/kevydb/kevy/internal/replgroup/health"
 	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
@@ -32,7 +31,7 @@ func TestStatusOfACluster(t *testing.T) {
 	}
 	well := node("db0:keys=3,expires=1\r\ndb5:keys=4,expires=0", replgroup.Status{Serving: true})
 	full := node("used_memory:95\r\nmaxmemory:100\r\nmaxmemory_policy:noeviction", replgroup.Status{Serving: true})
-	orphan := node("", replgroup.Status{List: health.List{Problems: []string{"No primary.\x1b[2J"}}})
+	orphan := node("", replgroup.Status{Problems: []string{"No primary.\x1b[2J"}})
 	silent := newScriptedNode(t, nil).addr
 
 	low := slot.SetOf(slot.Range{First: 0, Last: 99})

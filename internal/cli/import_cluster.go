@@ -41,11 +41,9 @@ func (s *serverImport) check(o *fromredis.Options) error {
 		return errors.New("--compare only reads: it takes neither --follow nor --overwrite")
 	}
 	s.copy = &clustercopy.Copy{
-		Options: clustercopy.Options{
-			Source: clustercopy.Side{Addr: o.From.Addr, Connect: o.From.ConnectTo},
-			Target: clustercopy.Side{Addr: o.Addr, Connect: o.ConnectTo},
-			Chosen: o.Chosen, DB: o.DB, LeaveOut: o.LeaveOut,
-		},
+		Source: clustercopy.Side{Addr: o.From.Addr, Connect: o.From.ConnectTo},
+		Target: clustercopy.Side{Addr: o.Addr, Connect: o.ConnectTo},
+		Chosen: o.Chosen, DB: o.DB, LeaveOut: o.LeaveOut,
 		Overwrite: s.overwrite, Follow: o.Follow,
 	}
 	return nil

@@ -151,7 +151,7 @@ func (u *clusterUndo) plan() (undoAnswer, error) {
 // newerElsewhere returns the plan of a group whose newest command is not the one that is meant.
 func (g groupUndo) newerElsewhere() *undoReply {
 	const why = "another group has a newer such command"
-	return &undoReply{Result: undo.Result{NoMatch: why, Slots: g.Slots, NowMS: g.NowMS}}
+	return &undoReply{NoMatch: why, Slots: g.Slots, NowMS: g.NowMS}
 }
 
 // excuse replaces the errors of groups whose search for the newest command has gone back too far,
@@ -252,7 +252,7 @@ func (u *clusterUndo) timesOf(groups []groupUndo, point string) (times []int64, 
 			return nil, err
 		}
 		t, err := time.Parse(time.RFC3339, found.Time)
-		return &undoReply{Result: undo.Result{CommandMS: t.UnixMilli()}}, err
+		return &undoReply{CommandMS: t.UnixMilli()}, err
 	})
 	for _, g := range found {
 		switch {

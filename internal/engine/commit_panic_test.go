@@ -172,10 +172,10 @@ var panics = map[string]func(s *panicStore){
 // wait makes a client wait for a list, and another one push to it.
 func (s *panicStore) wait(with func(*engine.Waiter)) {
 	s.E.RunBlocking(s.ctx("blpop list 0", nil), new(engine.Ticket), func() *engine.Waiter {
-		return &engine.Waiter{Client: engine.Client{Done: func(*engine.Waiter) {}}}
+		return &engine.Waiter{Done: func(*engine.Waiter) {}}
 	})
 	s.E.RunBlocking(s.ctx("blpop list2 0", nil), new(engine.Ticket), func() *engine.Waiter {
-		w := &engine.Waiter{Client: engine.Client{Done: func(*engine.Waiter) {}}}
+		w := &engine.Waiter{Done: func(*engine.Waiter) {}}
 		with(w)
 		return w
 	})

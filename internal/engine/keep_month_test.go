@@ -134,7 +134,7 @@ func newMonth(t *testing.T, load monthLoad, seed uint64) *month {
 	stream := uint64(crc32.ChecksumIEEE([]byte(os.Getenv("SEED") + load.name)))
 	m := &month{
 		t: t, load: load, rng: rand.New(rand.NewPCG(seed, stream)), restarts: seed != 1,
-		judge: judge{picks: rand.New(rand.NewPCG(stream, seed))},
+		picks: rand.New(rand.NewPCG(stream, seed)),
 		disk:  &monthDisk{FS: vfs.OS()}, dir: t.TempDir(), policy: defaultPolicy(),
 		bucket: archive.NewFileStore(&monthDisk{FS: vfs.OS()}, t.TempDir()),
 	}

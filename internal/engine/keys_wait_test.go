@@ -18,7 +18,7 @@ func TestWaiterAfterLongGroup(t *testing.T) {
 		clock := &gate.Clock{MS: 1_800_000_000_000}
 		s := &panicStore{Store: openDatabases(t, crashfs.New(), 1, clock)}
 		w := s.E.RunBlocking(s.ctx("blpop k 0", nil), new(engine.Ticket), func() *engine.Waiter {
-			return &engine.Waiter{Client: engine.Client{Done: func(*engine.Waiter) {}}}
+			return &engine.Waiter{Done: func(*engine.Waiter) {}}
 		})
 		var queue []engine.Queued
 		for _, line := range []string{"rpush k v", "pexpire k 100", "debug sleep 0"} {
@@ -44,7 +44,7 @@ func TestWaiterOnVeryManyKeysWithRepeats(t *testing.T) {
 		keys = fmt.Appendf(keys, "key:%06d key:000007 ", i)
 	}
 	w := s.E.RunBlocking(s.ctx("blpop "+string(keys)+"0", nil), new(engine.Ticket), func() *engine.Waiter {
-		return &engine.Waiter{Client: engine.Client{Done: func(*engine.Waiter) {}}}
+		return &engine.Waiter{Done: func(*engine.Waiter) {}}
 	})
 	s.E.Run(s.ctx("rpush key:000007 a b", nil), new(engine.Ticket))
 	left := s.ctx("llen key:000007", nil)
@@ -60,7 +60,7 @@ func TestWaiterIsNotReusedAfterItsTimer(t *testing.T) {
 	s := &panicStore{Store: openDatabases(t, crashfs.New(), 1, &gate.Clock{MS: 1_800_000_000_000})}
 	defer s.Close()
 	done := make(chan struct{}, 1)
-	w := &engine.Waiter{Client: engine.Client{Done: func(*engine.Waiter) { done <- struct{}{} }}}
+	w := &engine.Waiter{Done: func(*engine.Waiter) { done <- struct{}{} }}
 	wait := func(line string) {
 		s.E.RunBlocking(s.ctx(line, nil), new(engine.Ticket), func() *engine.Waiter { return w })
 	}

@@ -359,7 +359,7 @@ func TestLargeWakesAndDirties(t *testing.T) {
 		watches[key] = s.E.NewWatch()
 		watches[key].Add(0, []byte(key))
 	}
-	c, w := s.E.NewCtx(), &engine.Waiter{Client: engine.Client{Done: func(*engine.Waiter) {}}}
+	c, w := s.E.NewCtx(), &engine.Waiter{Done: func(*engine.Waiter) {}}
 	c.Args, c.W = words("BLPOP dst 0"), &w.W
 	c.Cmd = command.Lookup(c.Args[0])
 	s.E.RunBlocking(c, new(engine.Ticket), func() *engine.Waiter { return w })

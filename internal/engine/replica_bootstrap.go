@@ -168,7 +168,7 @@ func (b *Bootstrap) Finish(o Origin, fork []log.Cursor) (kept []string, err erro
 func (b *Bootstrap) load(shard int, seed uint64, gauge *spare.Gauge) (*keyspaces.Shard, error) {
 	ks := keyspaces.NewWith(seed, b.e.settings)
 	ks.BeginBulk()
-	meter := &loadMeter{loadMemory: loadMemory{gauge: gauge}}
+	meter := &loadMeter{gauge: gauge}
 	h, err := loadSnapshot(b.e.fs, snapshot.ShardPath(b.tmp, shard), ks, meter)
 	if err == nil {
 		err = b.set.Check(&h, shard, seed)
@@ -263,7 +263,7 @@ func (e *Engine) stateAt(to []log.Cursor) (fresh []*keyspaces.Shard, since []log
 				c = &back.Cursors[i]
 			}
 			o := log.ReaderOptions{Limit: log.LimitEnd, End: to[i], Follow: true}
-			fresh[i], since[i], err = e.loadShard(i, back.Set, c, o, &loadMeter{loadMemory: loadMemory{gauge: gauge}})
+			fresh[i], since[i], err = e.loadShard(i, back.Set, c, o, &loadMeter{gauge: gauge})
 			if err != nil {
 				keyspaces.ReleaseAll(fresh[:i+1])
 				return err

@@ -82,7 +82,7 @@ func TestWaitersDuringMove(t *testing.T) {
 	var done []string
 	wait := func(line string) *engine.Waiter {
 		return s.E.RunBlocking(s.ctx(line, nil), new(engine.Ticket), func() *engine.Waiter {
-			return &engine.Waiter{Client: engine.Client{Done: func(w *engine.Waiter) { done = append(done, string(w.W.Buf)) }}}
+			return &engine.Waiter{Done: func(w *engine.Waiter) { done = append(done, string(w.W.Buf)) }}
 		})
 	}
 	wait("blpop {m}a 0")

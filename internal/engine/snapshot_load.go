@@ -54,7 +54,7 @@ func (e *Engine) foldStored(
 				from = &cursors[i]
 			}
 			o := log.ReaderOptions{Limit: limit, Follow: true}
-			meter := &loadMeter{to: watched, loadMemory: loadMemory{gauge: gauge}}
+			meter := &loadMeter{to: watched, gauge: gauge}
 			fresh[i], since[i], errs[i] = e.loadShard(i, id, from, o, meter)
 		})
 	}

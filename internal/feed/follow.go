@@ -27,7 +27,7 @@ type FollowRequest struct {
 
 // parseFollow parses the options of FEED.FOLLOW. The request aliases them.
 func parseFollow(position string, options [][]byte) (r FollowRequest, err error) {
-	r = FollowRequest{Filter: Filter{Count: defaultCount}, Position: position, Block: -1}
+	r = FollowRequest{Count: defaultCount, Position: position, Block: -1}
 	err = parseOptions(options, r.option)
 	return r, err
 }

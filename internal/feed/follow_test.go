@@ -242,7 +242,7 @@ func TestFollowOnALaggingReplica(t *testing.T) {
 	o := log.Options{Rand: func() uint64 { return 7 }}
 	primary, replica := newShardsBed(t, o), newShardsBed(t, o)
 	primary.commit("SET a 1")
-	req := FollowRequest{Filter: Filter{Count: 1}, Position: primary.now(), Block: -1}
+	req := FollowRequest{Count: 1, Position: primary.now(), Block: -1}
 	asked := 0
 	by := Caller{MayBlock: true, MayLack: func(time.Time) bool {
 		if asked++; asked == 3 {

@@ -56,7 +56,7 @@ func TestNowIsCommitted(t *testing.T) {
 	b := newShardsBed(t, log.Options{})
 	by := Caller{MayBlock: true, AwaitCommit: func() error { return errors.New("not committed") }}
 	for _, start := range []string{Now, AtTime(0)} {
-		req := FollowRequest{Filter: Filter{Count: 1}, Position: start, Block: 1}
+		req := FollowRequest{Count: 1, Position: start, Block: 1}
 		if _, err := b.f.Events(t.Context(), &req, by, new(lines)); !errors.Is(err, errBehind) {
 			t.Errorf("%s: %v", start, err)
 		}

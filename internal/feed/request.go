@@ -69,7 +69,7 @@ type Request struct {
 // ParseRead parses the arguments of FEED.READ. args[0] is the name of the command. The request
 // aliases args. REQUIRES: len(args) >= 4.
 func ParseRead(args [][]byte) (Request, error) {
-	r := Request{Filter: Filter{Count: defaultCount}, Block: -1}
+	r := Request{Count: defaultCount, Block: -1}
 	shard, badShard := unsigned(args[1], errShard)
 	generation, badGeneration := unsigned(args[2], errGeneration)
 	offset, badOffset := unsigned(args[3], errOffset)

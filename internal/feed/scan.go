@@ -47,7 +47,7 @@ type ScanRequest struct {
 // aliases args. REQUIRES: len(args) >= 3.
 func ParseScan(args [][]byte) (ScanRequest, error) {
 	shard, badShard := unsigned(args[1], errShard)
-	r := ScanRequest{Filter: Filter{Count: defaultCount}, Shard: shard, Start: args[2]}
+	r := ScanRequest{Count: defaultCount, Shard: shard, Start: args[2]}
 	badOption := parseOptions(args[3:], r.option)
 	return r, cmp.Or(badShard, badOption)
 }

@@ -74,7 +74,7 @@ func TestFollowOfACluster(t *testing.T) {
 		m := &slot.Marker{Event: slot.Kept}
 		return func() *slot.Marker { return m }
 	}()}
-	now, err := b.f.Events(t.Context(), &FollowRequest{Filter: Filter{Markers: true}, Position: Now}, by, &events)
+	now, err := b.f.Events(t.Context(), &FollowRequest{Markers: true, Position: Now}, by, &events)
 	if err != nil || now != b.now() || len(events) != 1 || !strings.Contains(events[0], `"event":"kept"`) {
 		t.Errorf("%q at %s: %v", events, now, err)
 	}

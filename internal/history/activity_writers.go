@@ -47,7 +47,7 @@ func (w *Writes) originOf(f *log.Frame) origin {
 	if w.query.Writers == nil || !w.query.Writers(f) {
 		return origin{cause: f.Cause}
 	}
-	r := summary.Row{Kind: summary.Kind{Cause: f.Cause, Op: f.Op, DB: f.DB}, FirstMS: f.TimeMS, LastMS: f.TimeMS}
+	r := summary.Row{Cause: f.Cause, Op: f.Op, DB: f.DB, FirstMS: f.TimeMS, LastMS: f.TimeMS}
 	r.User, r.Client = f.Author()
 	r.IP = f.Address().Addr()
 	return w.originIn(&r)

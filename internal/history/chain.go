@@ -54,7 +54,7 @@ func (c chain) reaching(at log.Cursor, timeMS int64) chain {
 	if c.complete() || at.Generation >= c[0].Generation {
 		return c
 	}
-	older := span{Lineage: log.Lineage{Generation: at.Generation, TimeMS: timeMS}, End: at.Offset + 1}
+	older := span{Generation: at.Generation, TimeMS: timeMS, End: at.Offset + 1}
 	c = append(chain{older}, c...)
 	c.place()
 	return c

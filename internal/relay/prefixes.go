@@ -106,8 +106,7 @@ func anyServerHas(ctx context.Context, dial dialFunc, cluster *feedclient.Cluste
 func serverHas(ctx context.Context, server *feedclient.Client, prefix string) (has bool, err error) {
 	shards, err := server.Info(ctx)
 	for shard := 0; shard < len(shards) && err == nil && !has; shard++ {
-		req := feed.ScanRequest{Filter: feed.Filter{Count: 1, AllDBs: true}, Shard: uint64(shard)}
-		req.Prefixes = [][]byte{[]byte(prefix)}
+		req := feed.ScanRequest{Count: 1, AllDBs: true, Shard: uint64(shard), Prefixes: [][]byte{[]byte(prefix)}}
 
 		// A reply can end without a key, for example after the function libraries.
 		for more := true; more && err == nil && !has; {

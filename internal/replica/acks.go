@@ -121,13 +121,14 @@ func (p *Primary) Replicas() []Info {
 	defer p.mu.Unlock()
 	var out []Info
 	for _, l := range p.links {
-		at, since := strings.LastIndexByte(l.addr, ':'), time.Duration(0)
+		host, port, _ := strings.CutLast(l.addr, ":")
+		var since time.Duration
 		if !l.acked.IsZero() {
 			since = time.Since(l.acked)
 		}
 		out = append(out, Info{
-			ID: l.id, Host: strings.Trim(l.addr[:at], "[]"), Port: l.addr[at+1:], Acks: l.acks, Online: l.acks != nil ||
-				l.online, Since: since, IsRedis: l.isRedis, Knows: l.history == id,
+			ID: l.id, Host: strings.Trim(host, "[]"), Port: port, Acks: l.acks, Online: l.acks != nil || l.online,
+			Since: since, IsRedis: l.isRedis, Knows: l.history == id,
 		})
 	}
 	slices.SortFunc(out, func(a, b Info) int { return strings.Compare(a.ID, b.ID) })

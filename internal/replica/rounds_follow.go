@@ -131,7 +131,7 @@ func (x *receiver) greet(ctx context.Context, chunks bool) (err error) {
 
 	x.in = client.New(x.conn)
 	if chunks {
-		x.chunks = &messageReader{chunkReader: chunkReader{conn: x.in, arrived: x.arrived}}
+		x.chunks = &messageReader{conn: x.in, arrived: x.arrived}
 	}
 	text, err := json.Marshal(greeting{
 		Term: node.Term, Member: node.Self(), Link: x.r.o.ID, Tails: x.at, TellsRoom: x.tellsRoom, Chunks: chunks,

@@ -44,7 +44,7 @@ func (srv *Server) past() *past.Past {
 		return source.OpenOwn(archive.WithKey(ctx, srv.opt.ArchiveKey), cfg.ArchiveURL, group, owner)
 	}
 	return &past.Past{
-		Reach:        history.Reach{Engine: srv.eng, Archive: open},
+		Engine: srv.eng, Archive: open,
 		Predecessors: srv.joined().predecessors, Admit: srv.admitRestore, Fits: srv.fits,
 	}
 }

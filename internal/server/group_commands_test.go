@@ -51,7 +51,7 @@ func TestAdministratorOutlastsTheLease(t *testing.T) {
 
 func TestSuccessor(t *testing.T) {
 	nodes := []replgroup.NodeStatus{
-		{Peer: replgroup.Peer{ID: "1", Host: "a", Port: 6379}}, {Peer: replgroup.Peer{ID: "2", Host: "::1", Port: 6380}},
+		{ID: "1", Host: "a", Port: 6379}, {ID: "2", Host: "::1", Port: 6380},
 	}
 	for to, want := range map[role.Addr]string{
 		{}: "", {Host: "A", Port: "6379"}: "1", {Host: "::1", Port: "6380"}: "2",

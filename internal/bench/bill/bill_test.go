@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kevydb/kevy/internal/bench"
 	"github.com/kevydb/kevy/internal/bench/compare"
 	"github.com/kevydb/kevy/internal/client"
 )
@@ -48,7 +47,7 @@ func TestBadOptions(t *testing.T) {
 		"--rounds":        func(o *Options) { o.Rounds = 0 },
 		"--rate":          func(o *Options) { o.Rate = math.NaN() },
 	} {
-		o := Options{CellOptions: bench.CellOptions{Rounds: 1, Time: time.Second, Rate: 1}, Keys: 1}
+		o := Options{Rounds: 1, Time: time.Second, Rate: 1, Keys: 1}
 		change(&o)
 		if _, err := Run(t.Context(), o, testPeers(t)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
@@ -58,7 +57,7 @@ func TestBadOptions(t *testing.T) {
 
 // TestRatios: each kevy is compared with the better of the other servers, by medians.
 func TestRatios(t *testing.T) {
-	o := Options{CellOptions: bench.CellOptions{Cells: "single/cache", Rounds: 1, Time: time.Second, Rate: 1}, Keys: 1}
+	o := Options{Cells: "single/cache", Rounds: 1, Time: time.Second, Rate: 1, Keys: 1}
 	cells, err := o.choose(testPeers(t))
 	if err != nil {
 		t.Fatal(err)
@@ -109,7 +108,7 @@ func TestHoursInGigabyte(t *testing.T) {
 }
 
 func TestTightCells(t *testing.T) {
-	o := Options{CellOptions: bench.CellOptions{Cells: "^tight/", Rounds: 1, Time: time.Second, Rate: 1}, Keys: 150_000}
+	o := Options{Cells: "^tight/", Rounds: 1, Time: time.Second, Rate: 1, Keys: 150_000}
 	cells, err := o.choose(testPeers(t))
 	if err != nil {
 		t.Fatal(err)

@@ -70,7 +70,7 @@ func TestLostWrite(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	a := application{shape: shape{size: minSize}, client: c, expected: map[string]string{}}
+	a := application{size: minSize, client: c, expected: map[string]string{}}
 	if err := errors.Join(a.visit(), a.check()); err != nil {
 		t.Fatal(err)
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/kevydb/kevy/internal/replgroup/topology"
 	"github.com/kevydb/kevy/internal/replgroup/topology/topologytest"
@@ -60,8 +59,8 @@ func TestOnlyPublishLeavesTheGroup(t *testing.T) {
 			for _, n := range []*node{b, c, d} {
 				n.want(t, sent...)
 			}
-			time.Sleep(idleTime)
-			if synctest.Wait(); c.connections() != 1 {
+			synctest.Sleep(idleTime)
+			if c.connections() != 1 {
 				t.Fatalf("c has %d connections after an idle time", c.connections())
 			}
 		}

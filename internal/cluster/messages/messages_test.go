@@ -106,7 +106,7 @@ func (n *node) want(t *testing.T, want ...string) {
 }
 
 // settle lets the nodes connect and send.
-func settle() { time.Sleep(2 * retryTime); synctest.Wait() }
+func settle() { synctest.Sleep(2 * retryTime) }
 
 // addNode adds a node of the group with the given name. source may be nil.
 func addNode(all *[]*node, name, id string, source topology.Source) *node {

@@ -90,8 +90,10 @@ func (s *stream) unpin() {
 
 // scan collects the keys from a place on. It returns when they are committed.
 func (s *stream) scan(start []byte) (r reply, err error) {
-	req := feed.ScanRequest{Shard: uint64(s.shard), Start: start}
-	req.Filter = feed.Filter{Count: scanKeys, AllDBs: true, Slots: &s.move.Slots}
+	req := feed.ScanRequest{
+		Shard: uint64(s.shard), Start: start,
+		Count: scanKeys, AllDBs: true, Slots: &s.move.Slots,
+	}
 	freeze := func(db, shard int) (feed.Frozen, error) { return s.eng.Freeze(nil, db, shard) }
 	r.Cursor, r.Next, err = s.feed.Keys(&req, freeze, &keySink{body: &s.body})
 	return r, err
@@ -124,7 +126,7 @@ func (s *stream) read(req *request) (r reply, err error) {
 	s.awaitFrame(req.Cursor, req.Block)
 	sink := frameSink{body: &s.body, slots: &s.move.Slots, until: req.Until}
 	r.Cursor, err = s.feed.Since(s.ctx, &feed.Request{
-		Shard: uint64(s.shard), Cursor: req.Cursor, Block: -1, WholeLog: true, Filter: feed.Filter{AllDBs: true},
+		Shard: uint64(s.shard), Cursor: req.Cursor, Block: -1, WholeLog: true, AllDBs: true,
 	}, &sink)
 
 	// The target must get no change that a failover of the source could take back. After the release,

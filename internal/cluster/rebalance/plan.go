@@ -110,7 +110,7 @@ func find(groups []*member, name string) *member {
 	if i := slices.IndexFunc(groups, func(g *member) bool { return g.Name == name }); i >= 0 {
 		return groups[i]
 	}
-	return &member{Group: topology.Group{Name: name}}
+	return &member{Name: name}
 }
 
 // transfer adds a move to the plan, and changes the slots of both groups as if it had ended.

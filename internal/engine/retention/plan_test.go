@@ -19,7 +19,7 @@ const (
 
 func newSet(id string, ms, bytes int64) Set {
 	set := snapshot.Set{ID: id, TimeMS: ms, Shards: []snapshot.ShardSet{{Bytes: bytes, Offset: uint64(ms)}}}
-	return Set{Candidate: snapshot.Candidate{Set: set, Reachable: true}, Ancestor: true}
+	return Set{Set: set, Reachable: true, Ancestor: true}
 }
 
 // Without History, each decision is that of the released planner. With History, the exact history
@@ -28,10 +28,10 @@ func TestAgreesWithReleasedPlan(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	hours := func() time.Duration { return time.Duration(r.IntN(2)*r.IntN(60)) * time.Hour }
 	for range 5000 {
-		in := Input{Policy: Policy{
+		in := Input{
 			Count: r.IntN(4), Time: hours(), LogTime: hours(), LogBytes: r.Int64N(2) * r.Int64N(900),
 			History: hours(), MaxBytes: r.Int64N(1500), Elastic: r.IntN(2) == 0,
-		}}
+		}
 		var old []snapshot.Candidate
 		for n, i := 1+r.IntN(15), 0; i < n; i++ {
 			s := newSet(strconv.Itoa(i), in.NowMS, 0)
@@ -58,7 +58,7 @@ func TestAgreesWithReleasedPlan(t *testing.T) {
 }
 
 func TestLimitsBreakHolds(t *testing.T) {
-	in := Input{NowMS: 10 * hourMS, Policy: Policy{History: day, MaxBytes: 1, Elastic: true}}
+	in := Input{NowMS: 10 * hourMS, History: day, MaxBytes: 1, Elastic: true}
 	for i := range int64(4) {
 		s := newSet(strconv.FormatInt(i, 10), i*hourMS, 10)
 		s.AllBytes, s.InUse = 100*(3-i), i == 3

@@ -176,7 +176,7 @@ func (b *Builder) rowOf(f *log.Frame, key []byte) *openRow {
 		if len(b.rows) < mostRows && b.admits(shapeClass{f.Command, scope}, shape) {
 			b.byID[string(b.id)] = len(b.rows)
 			prefix := keyshape.Parts(string(key[:min(len(key), keyshape.Longest)]))
-			b.rows = append(b.rows, openRow{Row: Row{Kind: kindOf(f, shape, scope), Prefix: prefix, FirstMS: f.TimeMS}})
+			b.rows = append(b.rows, openRow{Kind: kindOf(f, shape, scope), Prefix: prefix, FirstMS: f.TimeMS})
 			return &b.rows[len(b.rows)-1]
 		}
 	}

@@ -30,7 +30,7 @@ func TestRowHasEachPrefixOfItsKeys(t *testing.T) {
 			key = append(key, []string{"a", "1", ":", ":", "{", "}", "*", "-", strings.Repeat("x", 63)}[random.IntN(9)]...)
 		}
 		for scope := Fine; scope <= AnyKey; scope++ {
-			row := Row{Kind: Kind{Shape: string(scope.appendShape(nil, key))}}
+			row := Row{Shape: string(scope.appendShape(nil, key))}
 			for n := range len(key) + 1 {
 				if !row.MayHave([][]byte{key[:n]}) {
 					t.Fatalf("the row %q of %q rules out %q", row.Shape, key, key[:n])

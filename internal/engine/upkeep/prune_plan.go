@@ -43,11 +43,12 @@ func survey(fsys vfs.FS, dir *log.Dir, p *Policy, nowMS int64) (w prunePlan, unr
 	for i := range sets {
 		largest = max(largest, sets[i].Bytes())
 	}
-	w.in = retention.Input{NowMS: nowMS, Sets: sets, Policy: retention.Policy{
+	w.in = retention.Input{
+		NowMS: nowMS, Sets: sets,
 		Count: p.Keep, Time: p.KeepTime, LogTime: p.LogKeepTime, LogBytes: p.LogKeepBytes, History: p.History,
 		MaxBytes: cmp.Or(p.HistoryBytes, usualHistory(fsys, dir.Path(), largest)),
 		Elastic:  p.HistoryBytes == 0 && hasRoomForFlushes(fsys, dir.Path()),
-	}}
+	}
 	for i := range sets {
 		if s := &sets[i]; s.Reachable {
 			s.AllBytes, _ = w.segments.BytesFrom(s.Cursors())

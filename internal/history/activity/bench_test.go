@@ -43,7 +43,7 @@ func BenchmarkList(b *testing.B) {
 			ticket.Reset()
 		}
 	}
-	p := &past.Past{Reach: history.Reach{Engine: e}, Fits: func(int64) error { return nil }}
+	p := &past.Past{Engine: e, Fits: func(int64) error { return nil }}
 	p.Admit = func(context.Context, bool, *engine.Ticket) error { return nil }
 
 	for b.Loop() {

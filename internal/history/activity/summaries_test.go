@@ -100,7 +100,7 @@ func TestSummaries(t *testing.T) {
 	list := func(ctx context.Context, viewer history.Viewer) ([]Row, int64) {
 		before := fs.read.Load()
 		q := &Query{Since: new(history.Empty()), Viewer: viewer}
-		rows, err := List(ctx, &past.Past{Reach: history.Reach{Engine: e}}, q)
+		rows, err := List(ctx, &past.Past{Engine: e}, q)
 		must(t, err)
 		return rows, fs.read.Load() - before
 	}

@@ -152,7 +152,7 @@ func (f *FS) endEarly(part *history, s span) (files map[string][]byte, err error
 }
 
 func emptySegment(g *segment) segment {
-	return segment{Number: g.Number, Start: g.Start, Parts: []part{{object: object{Size: log.HeaderBytes}}}}
+	return segment{Number: g.Number, Start: g.Start, Parts: []part{{Size: log.HeaderBytes}}}
 }
 
 // thinOut returns at most shownSets sets at even distances, with the first and the last.

@@ -23,9 +23,10 @@ func (a *Archiver) retain(ctx context.Context) error {
 
 	now := a.src.Now()
 	keepTime := max(a.o.KeepTime, time.Duration(a.man.LockMS)*time.Millisecond)
-	in := retention.Input{NowMS: now, Sets: a.own.retained(), Policy: retention.Policy{
+	in := retention.Input{
+		NowMS: now, Sets: a.own.retained(),
 		Count: a.o.KeepSets, LogTime: keepTime, MaxAge: a.age.Limit,
-	}}
+	}
 	if d := a.own.Deferred; d != nil {
 		in.Holds = []retention.Hold{{
 			Set:    slices.IndexFunc(a.own.Sets, func(s setPart) bool { return a.own.isHorizon(&s, d.Before) }),

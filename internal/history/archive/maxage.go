@@ -161,8 +161,7 @@ func (m *manifest) isOverdue(own *history, limit removal.AgeLimit, nowMS int64) 
 // Retained describes the archived sets of this store, with the empty store before them. Until the
 // manifest has been read, all history since bornMS counts as one segment.
 func (s *Status) Retained(bornMS int64) retention.Sets {
-	first := retention.Set{OldestMS: bornMS}
-	first.Reachable = true
+	first := retention.Set{OldestMS: bornMS, Reachable: true}
 	if s.own == nil {
 		return retention.Sets{first}
 	}

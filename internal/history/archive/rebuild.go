@@ -194,7 +194,7 @@ func (b *rebuilding) inParts(g *segment, to uint64) error {
 	// A manifest's last segment must consist of parts that end exactly at the history's end.
 	if g.Sealed != nil || g.bytes() != end {
 		p := part{
-			object: object{Name: fullName(partObject(b.shard, g.Number, 0, end), b.l.id, time.Now().UnixMilli()), Size: end},
+			Name: fullName(partObject(b.shard, g.Number, 0, end), b.l.id, time.Now().UnixMilli()), Size: end,
 		}
 		g.Sealed, g.Guide = nil, nil
 		g.Parts = []part{p}

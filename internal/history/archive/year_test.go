@@ -124,7 +124,7 @@ func (x *aging) pastAt(p history.Point, wantMS int64) {
 		return source.Of(archive.OpenOwn(ctx, x.bucket, archive.Owner{Seed: seed, Lineage: x.s.E.Dir().Lineage(0)}))
 	}
 	x.wantNow(wantMS, func(get *command.Command, args [][]byte, w *resp.Writer) error {
-		return (&past.Past{Reach: history.Reach{Engine: x.s.E, Archive: open}}).At(x.t.Context(), p, 0, get, args, w)
+		return (&past.Past{Engine: x.s.E, Archive: open}).At(x.t.Context(), p, 0, get, args, w)
 	})
 }
 

@@ -141,7 +141,7 @@ func (w *Watcher) Step(ctx context.Context) {
 // look reads the log from a time on, and reports either its events or its removals. The
 // result says whether there were any.
 func (w *Watcher) look(ctx context.Context, sinceMS int64, events bool) (found bool) {
-	rows, err := activity.List(ctx, &past.Past{Reach: history.Reach{Engine: w.eng}}, &activity.Query{
+	rows, err := activity.List(ctx, &past.Past{Engine: w.eng}, &activity.Query{
 		Since: new(history.AtTime(sinceMS - 1)), Viewer: history.Viewer{DB: history.AllDatabases},
 		OnlyEvents: events, BaselineFrames: baselineFrames,
 	})

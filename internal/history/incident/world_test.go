@@ -17,7 +17,6 @@ import (
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/engine/upkeep"
-	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/past"
 	"github.com/kevydb/kevy/internal/script"
 	"github.com/kevydb/kevy/internal/testkit/wire"
@@ -88,7 +87,7 @@ func (s *store) run(by log.Author, commands ...[]string) string {
 
 func (s *store) past() *past.Past {
 	return &past.Past{
-		Reach: history.Reach{Engine: s.Engine}, Fits: func(int64) error { return nil },
+		Engine: s.Engine, Fits: func(int64) error { return nil },
 		Admit: func(context.Context, bool, *engine.Ticket) error { return nil },
 	}
 }

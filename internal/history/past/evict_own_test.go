@@ -14,8 +14,10 @@ import (
 func TestOwnSearchInRanges(t *testing.T) {
 	for _, most := range []int{10, mostTracked} {
 		room := &Room{mostNames: 2}
-		s := ownSearch{room: room, seed: maphash.MakeSeed(), most: most}
-		s.Wrote = func(*log.Frame) bool { return true }
+		s := ownSearch{
+			room: room, seed: maphash.MakeSeed(), most: most,
+			Wrote: func(*log.Frame) bool { return true },
+		}
 		s.scan = func(visit func(*log.Frame)) error {
 			frames := func(from, to int, cause log.FrameCause, op effect.Op) {
 				for i := from; i < to; i++ {

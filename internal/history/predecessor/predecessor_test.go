@@ -110,7 +110,7 @@ func admit(context.Context, bool, *engine.Ticket) error { return nil }
 func fits(int64) error                                  { return nil }
 
 func (w *world) past(s *gate.Store) *past.Past {
-	return &past.Past{Reach: history.Reach{Engine: s.E}, Predecessors: w.groups, Admit: admit, Fits: fits}
+	return &past.Past{Engine: s.E, Predecessors: w.groups, Admit: admit, Fits: fits}
 }
 
 // at returns the reply of PAST.AT, or the error.

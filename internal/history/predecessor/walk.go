@@ -121,7 +121,7 @@ func (w *Walk) bridge(s Stay, unknown error) (stays []Stay, err error) {
 	if w.ctx.Err() != nil {
 		return nil, unknown
 	}
-	rest := Stay{Slots: s.Slots, Span: history.Span{ToMS: s.FromMS()}, Unknown: unknown, left: s.Arrival}
+	rest := Stay{Slots: s.Slots, ToMS: s.FromMS(), Unknown: unknown, left: s.Arrival}
 	seen, _ := w.search(s.Slots, s.FromMS()-1) // a history that is missed makes the unknown stay longer
 	for i := range seen {
 		part, released := rest, seen[i].marker
@@ -151,7 +151,7 @@ func staysAt(group string, m *slot.Marker, slots slot.Set, left *slot.Arrival) (
 		if part.Empty() {
 			return
 		}
-		s := Stay{Group: group, Slots: part, Span: history.Span{Arrival: a}, left: left}
+		s := Stay{Group: group, Slots: part, Arrival: a, left: left}
 		if left != nil {
 			s.ToMS = left.TimeMS
 		}

@@ -43,7 +43,7 @@ func Inspect(ctx context.Context, place string) (*Opened, error) {
 		return nil, err
 	}
 	if place = Resolve(place); !IsURL(place) {
-		return &Opened{Source: history.Source{FS: vfs.OS(), Dir: place}, Close: func() {}}, nil
+		return &Opened{FS: vfs.OS(), Dir: place, Close: func() {}}, nil
 	}
 	url, id, err := archive.SplitHistory(place)
 	if err != nil {

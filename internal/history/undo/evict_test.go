@@ -31,7 +31,7 @@ func (s *store) limit(memory *spare.Account) *fullStore {
 	f := &fullStore{store: s, limit: s.UsedNow()}
 	s.SetHost(engine.Host{KeyLimit: func() (int64, bool) { return f.limit, true }})
 	f.host = Host{Memory: memory, Past: &past.Past{
-		Reach: history.Reach{Engine: s.Engine},
+		Engine: s.Engine,
 		Fits: func(grow int64) error {
 			if s.Shortfall(grow) > 0 {
 				return &past.FullError{Need: grow}

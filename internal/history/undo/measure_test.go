@@ -28,7 +28,7 @@ func undoWith(t *testing.T, req Request, spareOf func(*run) int64, set func(*Hos
 
 	read := func() spare.Reading { return spare.Reading{Limit: 1 << 30, Spare: spareOf(s.running.Load())} }
 	host := Host{Memory: spare.New(read), Past: &past.Past{
-		Reach: history.Reach{Engine: s.Engine}, Fits: func(int64) error { return nil },
+		Engine: s.Engine, Fits: func(int64) error { return nil },
 		Admit: func(context.Context, bool, *engine.Ticket) error { return nil },
 	}}
 	if set != nil {

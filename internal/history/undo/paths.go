@@ -169,7 +169,7 @@ func (r *run) countPaths(k *keyPlan) error {
 		written := describeValue("value", to, 0)
 		isNew := c == nil
 		if isNew {
-			c = &pathCount{PathCount: PathCount{Path: name, To: written, Same: true}}
+			c = &pathCount{Path: name, To: written, Same: true}
 			counts.byName[name] = c
 			added++
 		}

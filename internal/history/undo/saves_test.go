@@ -42,7 +42,7 @@ func (s *store) undoBad(req Request) (bytes int64) {
 		return nil
 	}
 	host := Host{Past: &past.Past{
-		Reach: history.Reach{Engine: s.Engine}, Fits: func(int64) error { return nil }, Admit: admit,
+		Engine: s.Engine, Fits: func(int64) error { return nil }, Admit: admit,
 	}}
 	if _, err := s.Undo(s.t.Context(), host, req, new(engine.Ticket)); err != nil {
 		s.t.Fatal(err)

@@ -155,7 +155,7 @@ func (s *randomStore) request() Request {
 
 func (s *randomStore) undo(ctx context.Context, u *Undoer, q Request) (*Result, error) {
 	host := Host{Memory: s.memory, Past: &past.Past{
-		Reach: history.Reach{Engine: s.engine}, Fits: func(int64) error { return nil },
+		Engine: s.engine, Fits: func(int64) error { return nil },
 		Admit: func(context.Context, bool, *engine.Ticket) error { return nil },
 	}}
 	host.Permit = func() error {

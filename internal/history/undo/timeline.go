@@ -131,7 +131,7 @@ func (s *timelines) begin(key []byte, changes ...rules.Change) error {
 // long one knows what its plan needs. REQUIRES: the key has no long timeline.
 func (s *timelines) store(key []byte, hasSeries bool) error {
 	if len(s.buf) > mostShort || hasSeries {
-		t := &longTimeline{Timeline: rules.Timeline{ByField: s.byField}}
+		t := &longTimeline{ByField: s.byField}
 		for rest := s.buf; len(rest) > 0; {
 			var c rules.Change
 			rest = c.Unpack(rest, key, nil)
@@ -178,7 +178,7 @@ func (s *timelines) condenseList(key []byte, former *state.Keyspace) {
 
 	changes, _ := s.read(nil, key, 0, new(rules.Memory))
 	s.account(t, -1)
-	*t = longTimeline{Timeline: rules.Timeline{ByField: s.byField}}
+	*t = longTimeline{ByField: s.byField}
 	for _, c := range rules.CondenseList(k, changes) {
 		t.Add(&c, false)
 	}

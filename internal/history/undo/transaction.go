@@ -55,7 +55,7 @@ func (r *run) newBatch() *batch {
 	if r.decisions == nil {
 		r.decisions = make([]rules.Transaction, len(r.transactions)+1)
 	}
-	return &batch{Batch: rules.Batch{All: r.decisions}, byName: map[keyName]*keyPlan{}}
+	return &batch{All: r.decisions, byName: map[keyName]*keyPlan{}}
 }
 
 // bundlesOf sorts transactions into bundles, so that those with a common key are in the same one.

@@ -71,7 +71,7 @@ func (s *store) undo(since history.Point, verb string, before func(group int) er
 	}
 	group := 0
 	host := Host{Past: &past.Past{
-		Reach: history.Reach{Engine: s.Engine}, Fits: func(int64) error { return nil },
+		Engine: s.Engine, Fits: func(int64) error { return nil },
 		Admit: func(context.Context, bool, *engine.Ticket) error { group++; return before(group) },
 	}}
 	req := Request{Since: &since, Command: &pattern, DB: history.AllDatabases, OnConflict: s.policy, ByField: s.byField}

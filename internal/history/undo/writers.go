@@ -219,8 +219,10 @@ func (w writers) selected() []Selected {
 	sums := map[Selected]Selected{}
 	for by, c := range w {
 		for _, n := range c.selected {
-			id := Selected{Command: n.command.String(), WroteMore: c.others > 0 && by.IsConnection()}
-			id.Writer = Writer{User: by.User, Client: by.Client, Address: by.Host().Address()}
+			id := Selected{
+				Command: n.command.String(), WroteMore: c.others > 0 && by.IsConnection(),
+				User: by.User, Client: by.Client, Address: by.Host().Address(),
+			}
 
 			before, several := sums[id]
 			sum := id

@@ -13,7 +13,6 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy"
-	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/migrate/fromredis"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 )
@@ -251,7 +250,7 @@ func TestLiveRefuses(t *testing.T) {
 		to := filepath.Join(t.TempDir(), "new")
 		ctx, stop := context.WithCancel(t.Context())
 		r, err := fromredis.Run(ctx, fromredis.Options{
-			From: &fromredis.Source{Endpoint: client.Endpoint{Addr: primary(t, c.scripts...)}}, To: to, Shards: 1, Follow: true,
+			From: &fromredis.Source{Addr: primary(t, c.scripts...)}, To: to, Shards: 1, Follow: true,
 		})
 		stop()
 		if err == nil || !strings.Contains(err.Error(), c.want) {

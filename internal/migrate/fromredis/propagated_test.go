@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/internal/migrate/fromredis"
 )
@@ -32,7 +31,7 @@ func TestStreamDatabase(t *testing.T) {
 			o.Chosen, o.DB = true, 3
 		}
 		for range 2 {
-			o.From = &fromredis.Source{Endpoint: client.Endpoint{Addr: addr}}
+			o.From = &fromredis.Source{Addr: addr}
 			if _, err := fromredis.Run(t.Context(), o); !errors.Is(err, fromredis.ErrLost) {
 				t.Fatal(err)
 			}
@@ -43,7 +42,7 @@ func TestStreamDatabase(t *testing.T) {
 	}
 
 	_, err := fromredis.Run(t.Context(), fromredis.Options{
-		From: &fromredis.Source{Endpoint: client.Endpoint{Addr: primary(t, fullCopy("x"), lost)}},
+		From: &fromredis.Source{Addr: primary(t, fullCopy("x"), lost)},
 		To:   filepath.Join(t.TempDir(), "new"), Follow: true,
 	})
 	if err == nil || !strings.Contains(err.Error(), `repl-stream-db "x"`) {

@@ -13,7 +13,6 @@ import (
 	"github.com/tidwall/redcon"
 
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/vfs"
@@ -76,7 +75,7 @@ func migrate(t *testing.T, during func(eng *engine.Engine, n int)) (eng *engine.
 	})
 
 	var w resp.Writer
-	r := Request{Keys: bytes.Fields([]byte("a b")), ToDB: 3, Endpoint: client.Endpoint{Addr: addr}, Timeout: time.Minute}
+	r := Request{Keys: bytes.Fields([]byte("a b")), ToDB: 3, Addr: addr, Timeout: time.Minute}
 	var targets Targets
 	defer targets.Close()
 	targets.Run(t.Context(), eng, r, &w, new(engine.Ticket))
@@ -172,7 +171,7 @@ func TestCopySendsAValueWithItsOwnDeadline(t *testing.T) {
 
 	var targets Targets
 	defer targets.Close()
-	request := Request{Keys: [][]byte{{'a'}}, Endpoint: client.Endpoint{Addr: addr}, Timeout: time.Minute, Copy: true}
+	request := Request{Keys: [][]byte{{'a'}}, Addr: addr, Timeout: time.Minute, Copy: true}
 	for range 3000 {
 		var w resp.Writer
 		targets.Run(ctx, eng, request, &w, new(engine.Ticket))

@@ -162,7 +162,7 @@ func (s *stage) build(digest uint64, db int, effects []effect.Effect) error {
 		return err
 	}
 	name := fmt.Appendf(nil, "%s:%016x", fromredis.MarkerKey, digest)
-	s.values[digest] = &stagedValue{RemoteKey: undo.RemoteKey{DB: db, Key: name}}
+	s.values[digest] = &stagedValue{DB: db, Key: name}
 
 	for first := true; len(effects) > 0; first = false {
 		if err := s.redis.Fits(stepCost); err != nil {

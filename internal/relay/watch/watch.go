@@ -57,9 +57,9 @@ type server struct {
 
 func newServer(cfg *relay.Config, group string) *server {
 	if group == "" {
-		return &server{Client: feedclient.Client{Dial: cfg.Dial}}
+		return &server{Dial: cfg.Dial}
 	}
-	return &server{Client: feedclient.Client{Dial: cfg.Cluster.Primary(group)}}
+	return &server{Dial: cfg.Cluster.Primary(group)}
 }
 
 // byGroup returns the cursors of each group, or those of a single server under the name "".

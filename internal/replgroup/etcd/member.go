@@ -278,9 +278,5 @@ func describe(members []*membership.Member) []memberInfo {
 }
 
 func (i memberInfo) member() membership.Member {
-	return membership.Member{
-		ID:             types.ID(i.ID),
-		RaftAttributes: membership.RaftAttributes{PeerURLs: []string{i.PeerURL}, IsLearner: i.Learner},
-		Attributes:     membership.Attributes{Name: i.Addr},
-	}
+	return membership.Member{ID: types.ID(i.ID), Name: i.Addr, PeerURLs: []string{i.PeerURL}, IsLearner: i.Learner}
 }

@@ -134,7 +134,7 @@ func OriginOf(fsys vfs.FS, file string) (Origin, error) {
 
 // Adopt makes the present RDB file of a data directory Known. The file need not exist.
 func Adopt(fsys vfs.FS, file string) (err error) {
-	r := record{Version: recordVersion, identity: identity{Name: path.Base(file)}}
+	r := record{Version: recordVersion, Name: path.Base(file)}
 	r.Found, err = digestOf(fsys, file)
 	if err == nil && WroteLast(fsys, file) {
 		r.Written = r.Found

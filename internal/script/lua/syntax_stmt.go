@@ -17,7 +17,7 @@ type parser struct {
 
 func parse(u *unit, depth int) *funcExpr {
 	script := &funcExpr{vararg: true}
-	p := parser{scanner: scanner{unit: u, line: 1}, depth: depth, fn: script}
+	p := parser{unit: u, line: 1, depth: depth, fn: script}
 	p.token.end.line = 1
 	p.advance()
 	script.body = p.block()

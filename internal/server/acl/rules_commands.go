@@ -32,9 +32,8 @@ func parseCommandRule(word string) (commandRule, error) {
 	}
 
 	// Only the form +select|0 is left.
-	bar := strings.LastIndexByte(r.name, '|')
-	if bar >= 0 && r.allows {
-		r.row, r.argument = find(r.name[:bar]), r.name[bar+1:]
+	if name, argument, ok := strings.CutLast(r.name, "|"); ok && r.allows {
+		r.row, r.argument = find(name), argument
 	}
 	switch {
 	case r.row == nil:

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/kevydb/kevy/internal/command"
 )
@@ -30,8 +29,7 @@ func TestFlood(t *testing.T) {
 		for i := range 10_000 {
 			l.FailedLogin("ada", true, fmt.Sprintf("10.0.%d.%d:5000", i/256, i%256))
 		}
-		time.Sleep(period)
-		synctest.Wait()
+		synctest.Sleep(period)
 
 		const own = mostSources + burst
 		if strings.Count(out.String(), "\n") != own+1 || !strings.Contains(out.String(), fmt.Sprint("more=", 10_000-own)) {

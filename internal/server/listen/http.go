@@ -36,10 +36,11 @@ type connKey struct{}
 
 // NewHTTP returns a server that gives up on slow clients. name names the service in the log.
 func NewHTTP(name string, h http.Handler, logger *slog.Logger) *HTTP {
-	s := &HTTP{name: name, log: logger, Server: http.Server{
+	s := &HTTP{
+		name: name, log: logger,
 		ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 5 * time.Minute, MaxHeaderBytes: 64 << 10,
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) },
-	}}
+	}
 	s.ConnState = s.conns.changed
 	s.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if c, ok := r.Context().Value(connKey{}).(net.Conn); ok {

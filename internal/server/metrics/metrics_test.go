@@ -35,8 +35,8 @@ func fullSample() *Sample {
 		List: health.ListOf(health.Problem{Code: health.NodeDown}),
 		Name: "kevy", Serving: true, Record: &replgroup.Record{Epoch: 7, Copies: 2},
 		Nodes: []replgroup.NodeStatus{
-			{Peer: replgroup.Peer{Host: "a", Port: 1, Priority: 100}, InSync: true},
-			{Peer: replgroup.Peer{Host: "never-in-sync", Port: 1}, Reachable: true},
+			{Host: "a", Port: 1, Priority: 100, InSync: true},
+			{Host: "never-in-sync", Port: 1, Reachable: true},
 		},
 	}
 	get := command.Lookup([]byte("get")).ID

@@ -52,7 +52,7 @@ func start(t *testing.T, patience time.Duration) *fake {
 	}
 	for _, host := range []string{"a", "b", "c"} {
 		f.status.Nodes = append(f.status.Nodes, replgroup.NodeStatus{
-			Peer:    replgroup.Peer{ID: "id" + host, Host: host, Port: 6379, SentinelPort: 26379, Priority: 100},
+			ID: "id" + host, Host: host, Port: 6379, SentinelPort: 26379, Priority: 100,
 			Primary: host == "a", InSync: true, Reachable: true, Silent: 7 * time.Millisecond, Frames: 9,
 		})
 	}

@@ -52,7 +52,7 @@ func written(t *testing.T) *feedclient.Client {
 // TestShortMeta: a reply with SHORTMETA has the events of WITHMETA, without their checksums.
 func TestShortMeta(t *testing.T) {
 	s := written(t)
-	req := feed.FollowRequest{Filter: feed.Filter{Count: 4096, AllDBs: true}, Position: feed.AtTime(0), WithMeta: true}
+	req := feed.FollowRequest{Count: 4096, AllDBs: true, Position: feed.AtTime(0), WithMeta: true}
 	want, _, err := s.Follow(t.Context(), &req)
 	if err != nil || len(want) < 2000 {
 		t.Fatal(len(want), err)
@@ -87,7 +87,7 @@ func TestFollowAhead(t *testing.T) {
 	plain.Dial = s.Dial
 	defer plain.Close()
 
-	req := feed.FollowRequest{Filter: feed.Filter{Count: 50, AllDBs: true}, Position: feed.AtTime(0), WithMeta: true}
+	req := feed.FollowRequest{Count: 50, AllDBs: true, Position: feed.AtTime(0), WithMeta: true}
 	var reply feedclient.Reply
 	for i := 0; i == 0 || len(reply.Events) > 0; i++ {
 		want, next, err := plain.Follow(t.Context(), &req)

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/migrate/fromredis"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
@@ -34,14 +33,14 @@ func TestImportFromKevy(t *testing.T) {
 	ctx, stop := context.WithTimeout(t.Context(), 30*time.Second)
 	defer stop()
 	r, err := fromredis.Run(ctx, fromredis.Options{
-		From: &fromredis.Source{Endpoint: client.Endpoint{Addr: s.Addr}},
+		From: &fromredis.Source{Addr: s.Addr},
 		To:   filepath.Join(t.TempDir(), "once"), Shards: 1,
 	})
 	if err != nil || ctx.Err() != nil || r.Keys != 500 {
 		t.Fatalf("%+v %v %v", r, err, ctx.Err())
 	}
 
-	src := &fromredis.Source{Endpoint: client.Endpoint{Addr: s.Addr}}
+	src := &fromredis.Source{Addr: s.Addr}
 	ctx, stop = context.WithCancel(t.Context())
 	defer stop()
 	based, ended := make(chan struct{}), make(chan error, 1)

@@ -281,7 +281,7 @@ func TestImportLive(t *testing.T) {
 		play(t, redis, uint64(i)+700)
 		twin := replica(t, s)
 		var link cutting
-		src := &fromredis.Source{Endpoint: client.Endpoint{Addr: s.Addr, Dial: link.dial}}
+		src := &fromredis.Source{Addr: s.Addr, Dial: link.dial}
 		ctx, stop := context.WithCancel(t.Context())
 		to := filepath.Join(t.TempDir(), "new")
 		based, ended := make(chan struct{}), make(chan error, 1)

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/migrate/fromredis"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 )
@@ -60,7 +59,7 @@ func follow(t *testing.T, addr, dir string) (resumed int64, err error) {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	src := &fromredis.Source{Endpoint: client.Endpoint{Addr: addr}}
+	src := &fromredis.Source{Addr: addr}
 	based, ended := make(chan struct{}), make(chan error, 1)
 	go func() {
 		_, err := fromredis.Run(ctx,

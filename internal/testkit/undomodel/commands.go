@@ -50,7 +50,7 @@ type command struct {
 func (r *run) command(forms ...[]form) command {
 	all := slices.Concat(forms...)
 	f := all[r.rnd.IntN(len(all))]
-	c := command{args: strings.Fields(f.words), deed: deed{verb: f.verb}}
+	c := command{args: strings.Fields(f.words), verb: f.verb}
 	c.args[1] = r.key(c.args[1], r.rnd.IntN(keysPerType))
 	c.key = c.args[1]
 	r.number++

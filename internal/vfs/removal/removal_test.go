@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
-	"time"
 )
 
 func TestGateLogs(t *testing.T) {
@@ -26,8 +25,7 @@ func TestGateLogs(t *testing.T) {
 		remove(Duplicate, 6, nil)
 		remove(Forget, 7, fs.ErrPermission)
 		remove(Forget, 8, nil)
-		time.Sleep(sumEvery)
-		synctest.Wait()
+		synctest.Sleep(sumEvery)
 
 		want := []string{
 			"reason=retention from=1970-01-01T00:00:01.000Z to=1970-01-01T00:00:01.999Z bytes=10 removals=1",

@@ -89,7 +89,7 @@ func TestBlocking(t *testing.T) {
 		}
 		c.ZAdd(ctx, "z", redis.Z{Score: 1, Member: "m"})
 		z, err := c.BZPopMin(ctx, time.Second, "z").Result()
-		equal(t, "BZPOPMIN", *z, err, redis.ZWithKey{Key: "z", Z: redis.Z{Score: 1, Member: "m"}})
+		equal(t, "BZPOPMIN", *z, err, redis.ZWithKey{Key: "z", Score: 1, Member: "m"})
 	})
 }
 

@@ -111,7 +111,7 @@ type following struct {
 func followImport(t *testing.T, source, target clustercopy.Side) *following {
 	ctx, cancel := context.WithCancel(t.Context())
 	f := &following{t: t, cancel: cancel, done: make(chan struct{}), Copy: &clustercopy.Copy{
-		Options: clustercopy.Options{Source: source, Target: target}, Follow: true,
+		Source: source, Target: target, Follow: true,
 	}}
 	go func() { f.result, f.err = f.Run(ctx); close(f.done) }()
 	f.catchUp()

@@ -33,7 +33,7 @@ type fixture struct {
 
 func newFixture(t *testing.T, system System, emit sink.Emit) *fixture {
 	name := NewName()
-	f := &fixture{T: t, Destination: system.New(t, name, emit), Maker: Maker{Emit: emit, Epoch: 1}, system: system}
+	f := &fixture{T: t, Destination: system.New(t, name, emit), Emit: emit, Epoch: 1, system: system}
 	f.target = f.Target(t, name, emit)
 	return f
 }
