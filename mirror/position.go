@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/kevydb/kevy/internal/base/slot"
+	"github.com/kevydb/kevy/internal/base/stablequote"
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -152,7 +153,7 @@ func (s *scope) sum() uint32 {
 	h := fnv.New32a()
 	fmt.Fprintf(h, "%v", s.functions)
 	for _, p := range s.prefixes {
-		fmt.Fprintf(h, " %q", p)
+		fmt.Fprint(h, " ", stablequote.String(string(p)))
 	}
 	if s.allDBs {
 		fmt.Fprint(h, " all databases")

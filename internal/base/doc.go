@@ -26,6 +26,7 @@
 //	slab        hands out short-lived values from one array
 //	slot        the hash slot of a key, sets of slots, and markers
 //	spool       sorts more records than the memory holds, in a temporary file
+//	stablequote quotes text for checksums, alike in every version of Go
 //	threshold   the sizes at which the code takes another path, which tests can lower
 //	trait       the classes of commands and the traits of effects
 //	units       the one grammar of times, durations and sizes

@@ -8,9 +8,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/stablequote"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/server/acl"
@@ -115,10 +115,13 @@ func sumOf(users *acl.Users) string {
 
 // describe returns a text that is the same for equal users.
 func describe(u *acl.User) string {
-	rules := slices.DeleteFunc(strings.Split(u.String(), " "), func(rule string) bool {
-		return strings.HasPrefix(rule, "#")
-	})
-	return fmt.Sprintf("%q %s %q", u.Name, u.PasswordDigest(), rules)
+	var rules []string
+	for rule := range strings.SplitSeq(u.String(), " ") {
+		if !strings.HasPrefix(rule, "#") {
+			rules = append(rules, stablequote.String(rule))
+		}
+	}
+	return fmt.Sprintf("%s %s %s", stablequote.String(u.Name), u.PasswordDigest(), rules)
 }
 
 func pathOf(cfg *config.Config) string { return filepath.Join(cfg.Dir, FileName) }
