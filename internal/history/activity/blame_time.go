@@ -120,7 +120,7 @@ func (u *scene) withOtherKinds(b *burst, cells, ofHost []*cell) []*cell {
 }
 
 // withOtherSteps adds the unusual removals of other families from the same keys, right before or
-// after some cells. BullMQ's obliterate renames the queue in one script, and deletes it in the
+// after some cells. BullMQ 5's obliterate renames the queue in one script, and deletes it in the
 // next. No single command selects both, so nobody else may have changed such keys in between,
 // except for one plain write: BullMQ sets its version when it connects.
 func (u *scene) withOtherSteps(b *burst, cells, free []*cell) []*cell {

@@ -4,7 +4,7 @@
 const test = require('node:test');
 const assert = require('node:assert');
 const { Queue, Worker, QueueEvents, FlowProducer } = require('bullmq');
-const { Cluster } = require('ioredis'); // the version that BullMQ brings
+const { Cluster } = require('ioredis');
 
 const [host, port] = (process.env.KEVY_ADDR || '').split(':');
 assert.ok(port, 'KEVY_ADDR is not set: run test/clients/run');

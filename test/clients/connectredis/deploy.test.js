@@ -1,12 +1,11 @@
-'use strict';
 // A deploy with one wrong line does good work too. An undo of one field repairs the objects of Keyv
 // and the sessions of connect-redis, while the application goes on.
-const test = require('node:test');
-const assert = require('node:assert');
-const { Keyv } = require('keyv');
-const { default: KeyvRedis } = require('@keyv/redis');
-const { createClient } = require('redis');
-const { RedisStore } = require('connect-redis');
+import test from 'node:test';
+import assert from 'node:assert';
+import { Keyv } from 'keyv';
+import KeyvRedis from '@keyv/redis';
+import { createClient } from 'redis';
+import { RedisStore } from 'connect-redis';
 
 assert.ok(process.env.KEVY_ADDR, 'KEVY_ADDR is not set: run test/clients/run');
 
@@ -52,7 +51,7 @@ for (const [name, { path, open }] of Object.entries(libraries)) {
 
       // What stays wrong is listed.
       const plan = await admin.sendCommand([...request, 'DRYRUN', 'COUNT', '0']);
-      const listed = plan[plan.indexOf('first-overwritten') + 1].map((part) => part[3].split(':').at(-1));
+      const listed = plan['first-overwritten'].map((part) => part.key.split(':').at(-1));
       assert.ok(listed.includes('new') && listed.every((id) => ['new', ...ids(0, 10)].includes(id)), String(listed));
       for (const [i, id] of ids(0, objects).entries()) {
         const { role, visits } = await good.get(id);

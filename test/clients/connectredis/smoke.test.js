@@ -1,12 +1,11 @@
-'use strict';
 // Checks that connect-redis keeps Express's sessions in kevy. test/clients/run starts the server and
 // sets KEVY_ADDR.
-const test = require('node:test');
-const assert = require('node:assert');
-const express = require('express');
-const session = require('express-session');
-const { createClient } = require('redis');
-const { RedisStore } = require('connect-redis');
+import test from 'node:test';
+import assert from 'node:assert';
+import express from 'express';
+import session from 'express-session';
+import { createClient } from 'redis';
+import { RedisStore } from 'connect-redis';
 
 assert.ok(process.env.KEVY_ADDR, 'KEVY_ADDR is not set: run test/clients/run');
 
@@ -90,7 +89,7 @@ withStore('an undo by field repairs sessions that are in use', async (store, cli
       await visit(user);
       const { role } = (await store.get(user.id)).user;
       const versions = await client.sendCommand(['PAST.LOG', `sess:${user.id}`, 'COUNT', '1000']);
-      assert.match(versions.map(String).find((line) => line.includes('undo:')), /admin/);
+      assert.match(versions.map((version) => JSON.stringify(version)).find((line) => line.includes('undo:')), /admin/);
       assert.ok(role === 'admin' || overlapping.has(user), role);
       assert.ok(await client.ttl(`sess:${user.id}`) > 0);
     }

@@ -8,7 +8,6 @@ const assert = require('node:assert/strict');
 const { createHash } = require('node:crypto');
 const { test } = require('node:test');
 const { setTimeout: sleep } = require('node:timers/promises');
-const { RedisStore } = require('connect-redis');
 const { createClient } = require('redis');
 const { Queue, Worker } = require('../bullmq/node_modules/bullmq');
 const { Site, each, ignore, numbers, python, until } = require('./site');
@@ -55,6 +54,7 @@ class Shop extends Site {
     const old = this.client;
     const socket = { host: '127.0.0.1', port: this.port, localAddress: `127.0.0.${++this.hosts}` };
     this.client = await createClient({ socket }).on('error', ignore).connect();
+    const { RedisStore } = await import('connect-redis'); // it is only an ES module
     this.sessions = new RedisStore({ client: this.client });
     await old?.close();
   }

@@ -9,7 +9,8 @@ const fs = require('node:fs');
 const net = require('node:net');
 const { test } = require('node:test');
 const { setTimeout: sleep } = require('node:timers/promises');
-const { Queue, Worker } = require('../bullmq/node_modules/bullmq');
+const bullmq = require('../bullmq/node_modules/bullmq');
+const bullmq5 = require('bullmq5');
 const { Site, each, ignore, kill, numbers, python, until } = require('./site');
 
 const { PORT, ONLY = '', SHELLS = 'bash,busybox sh' } = process.env;
@@ -19,13 +20,13 @@ class Jobs {
   ran = [];
   added = 0;
 
-  constructor(site, name) {
-    Object.assign(this, { site, name });
+  constructor(site, name, library = bullmq) {
+    Object.assign(this, { site, name, library });
     this.queue = this.open();
   }
 
   open() {
-    return new Queue(this.name, { connection: this.site.connect() }).on('error', ignore);
+    return new this.library.Queue(this.name, { connection: this.site.connect() }).on('error', ignore);
   }
 
   async add(n) {
@@ -37,7 +38,8 @@ class Jobs {
   // work runs a worker, with a pause for each job, while something happens.
   async work(pause, happen) {
     const run = (job) => sleep(pause, this.ran.push(job.data));
-    const worker = new Worker(this.name, run, { connection: this.site.connect(), skipStalledCheck: true, drainDelay: 1 });
+    const options = { connection: this.site.connect(), skipStalledCheck: true, drainDelay: 1 };
+    const worker = new this.library.Worker(this.name, run, options);
     worker.on('error', ignore);
     await worker.waitUntilReady();
     await happen().finally(() => worker.close());
@@ -69,6 +71,15 @@ const inQueue = (harm) => async (site, jobs) => {
   });
 };
 
+// obliterate is an accident without a worker, because BullMQ refuses it while a job runs.
+async function obliterate(site, jobs) {
+  await jobs.add(200);
+  await jobs.workUpTo(10);
+  await sleep(3000);
+  await jobs.open().obliterate();
+  await site.repair();
+}
+
 // inRecords is an accident in n hashes. Locks with like names are released meanwhile, and must stay so.
 const inRecords = (n, keyOf, harm) => async (site, jobs) => {
   const { admin } = site;
@@ -97,12 +108,14 @@ const deleteEach = (bad, keys) => Promise.all(keys.map((key) => bad.del(key)));
 const anywhere = {
   drain: inQueue((queue) => queue.drain()),
   clean: inQueue((queue) => queue.clean(0, 0, 'wait')),
-  async obliterate(site, jobs) { // BullMQ refuses this while a job runs
-    await jobs.add(200);
-    await jobs.workUpTo(10);
-    await sleep(3000);
-    await jobs.open().obliterate();
-    await site.repair();
+  async obliterate(site, jobs) {
+    await obliterate(site, jobs);
+    if (site.beside) await jobs.queue.resume(); // as docs/guides/undo.md says
+  },
+  async 'obliterate in BullMQ 5'(site) { // which renames the queue to pause it
+    const jobs = new Jobs(site, 'five', bullmq5);
+    await obliterate(site, jobs);
+    await jobs.finish();
   },
   async 'celery purge'(site) {
     const celery = [python, '-m', 'celery', '-A', 'tasks'];

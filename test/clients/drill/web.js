@@ -2,7 +2,6 @@
 // The web application of the drill: sessions, a rate limiter, locks, and a stream with a consumer group.
 // No connection has a name. It runs until it is killed.
 const { setTimeout: sleep } = require('node:timers/promises');
-const { RedisStore } = require('connect-redis');
 const Redis = require('ioredis');
 const { RateLimiterRedis } = require('rate-limiter-flexible');
 const { createClient } = require('redis');
@@ -20,6 +19,7 @@ async function every(ms, step) {
 }
 
 async function main() {
+  const { RedisStore } = await import('connect-redis'); // it is only an ES module
   const sessions = new RedisStore({ client: await createClient({ url }).connect() });
   every(100, async (n) => {
     await sessions.set(`visitor-${n}`, { cookie: {}, user: n });

@@ -80,11 +80,10 @@ withClient('pub/sub', async (redis) => {
   assert.equal(await sub.subscribe('news'), 1);
   assert.equal(await sub.psubscribe('user.*'), 2);
   const got = [];
-  const both = new Promise((resolve) => {
-    const add = (...words) => got.push(words.join(' ')) === 2 && resolve();
-    sub.on('message', add);
-    sub.on('pmessage', add);
-  });
+  const { promise: both, resolve } = Promise.withResolvers();
+  const add = (...words) => got.push(words.join(' ')) === 2 && resolve();
+  sub.on('message', add);
+  sub.on('pmessage', add);
   assert.equal(await redis.publish('news', 'hello'), 1);
   assert.equal(await redis.publish('user.1', 'hi'), 1);
   await both;
