@@ -172,9 +172,9 @@ func TestOldRelayReconnectsDuringATakeover(t *testing.T) {
 	s.MustCommit("p1", trial.Sets(m, 5)...)
 }
 
-// TestNoCommitAfterTheLibraryChangesTheEpoch makes a broker say that it has forgotten the producer.
-// The library then aborts the transaction, and sends only the remaining records.
-func TestNoCommitAfterTheLibraryChangesTheEpoch(t *testing.T) {
+// TestNoCommitAfterABrokerForgetsTheProducer fails the records of one partition. The other records
+// and the position must not be committed, and the relay must be able to go on.
+func TestNoCommitAfterABrokerForgetsTheProducer(t *testing.T) {
 	b, m := start(t), &sinktest.Maker{}
 	s := b.claim(t, sink.Changes, "")
 	s.MustCommit("p1", trial.Sets(m, 20)...)
@@ -194,10 +194,15 @@ func TestNoCommitAfterTheLibraryChangesTheEpoch(t *testing.T) {
 		}
 		return resp, nil, true
 	})
-	trial.WantError(t, s.Sink.Commit(t.Context(), trial.Sets(m, 20), "p2"), nil, "the epoch has changed")
+	trial.WantError(t, s.Sink.Commit(t.Context(), trial.Sets(m, 20), "p2"), nil, "UNKNOWN_PRODUCER_ID")
 	s.MustClaim("p1")
 	if got := len(b.records(t, name)); got != 20 {
 		t.Errorf("got %d records, want 20", got)
+	}
+
+	s.MustCommit("p2", trial.Sets(m, 20)...)
+	if got := len(b.records(t, name)); got != 40 {
+		t.Errorf("got %d records after the next commit, want 40", got)
 	}
 }
 
