@@ -431,7 +431,7 @@ func (m *Mirror) load(ctx context.Context, workers []*worker, had int) error {
 
 		had = max(had, p.shards)
 		// A position counts only for the same number of shards, prefixes and libraries.
-		if p.shards == n && (p.scope == w.scope.sum() || w.scope.extend(&p)) {
+		if p.shards == n && (p.scope == w.scopeSum || w.scope.extend(&p)) {
 			w.pos = p
 			w.note(func(s *Status) { s.Cursor, s.Rebuilding = p.cursor, !p.done })
 		}

@@ -42,6 +42,8 @@ type worker struct {
 	pos    position
 	share  int // in a cluster: among how many shards the keys of one part are divided
 
+	scopeSum uint32 // for the position of each batch
+
 	backoff retry.Backoff
 	tail    log.Cursor // newest position of the shard, as last reported
 	tailDue time.Time  // when to ask for the tail again
@@ -54,6 +56,7 @@ type worker struct {
 // worker returns the mirror of one shard.
 func (m *Mirror) worker(shard, shards int) *worker {
 	w := &worker{m: m, shard: shard, shards: shards, scope: m.scope()}
+	w.scopeSum = w.scope.sum()
 	if m.Store != nil {
 		w.src = m.Store.MirrorSource()
 	} else {
@@ -480,7 +483,7 @@ func (w *worker) changes(ctx context.Context, b feed.Changes, reset *KeyRange) e
 
 // apply passes a batch to the user. next is the position after the batch.
 func (w *worker) apply(ctx context.Context, b *Batch, next position) error {
-	next.shards, next.scope = w.shards, w.scope.sum()
+	next.shards, next.scope = w.shards, w.scopeSum
 	b.Shard, b.Cursor, b.Rebuilding, b.Position = w.shard, next.cursor, !next.done, next.String()
 	if !next.done {
 		b.Edge, b.EdgeDB = append([]byte(nil), next.edge.Key...), next.edge.DB
