@@ -69,9 +69,7 @@ func databasesStream(g *Gen) []Step {
 
 // TestDatabasesStreamSameAsRedis compares streams whose connections use several databases.
 func TestDatabasesStreamSameAsRedis(t *testing.T) {
-	redis, kevy := rivals(t, "--databases", "16")
-	p := &Pair{Want: target("redis-server", redis), Got: target("kevy", kevy)}
-	t.Cleanup(p.Close)
+	p := pair(t, "--databases", "16")
 	runStreamsOf(t, p, *timeFlag/4, func(seed uint64) []Step { return databasesStream(newDatabasesGen(seed)) })
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/threshold"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 var (
@@ -42,14 +43,23 @@ func seed(t *testing.T) uint64 {
 	return s
 }
 
-func pair(t *testing.T) *Pair {
+// pair compares the rivals that have these flags.
+func pair(t *testing.T, flags ...string) *Pair {
 	t.Helper()
-	p := &Pair{Want: target("redis-server", proc.RedisForTest(t))}
+	redis, other := rivals(t, flags...)
 	if *selfFlag {
-		p.Got = target("redis-server again", proc.RedisForTest(t))
-	} else {
-		p.Got = target("kevy", proc.ForTest(t, "--appendfsync", "no"))
+		return twins(t, redis, other)
 	}
+	p := &Pair{Want: target("redis-server", redis), Got: target("kevy", other)}
+	t.Cleanup(p.Close)
+	return p
+}
+
+// twins compares two Redis servers. What same allows only to the reference, both may do: after
+// SET k v EXAT 1, either of them can be the one whose DBSIZE still counts k.
+func twins(t *testing.T, redis, again *proc.Server) *Pair {
+	p := &Pair{Want: target("redis-server", redis), Got: target("redis-server again", again)}
+	p.compare = func(cmd Command, a, b *wire.Reply) bool { return same(cmd, a, b) || same(cmd, b, a) }
 	t.Cleanup(p.Close)
 	return p
 }
@@ -66,14 +76,15 @@ func TestStreamWithLowThresholds(t *testing.T) {
 	runStreams(t, pair(t), *timeFlag/4)
 }
 
-// TestOracleAgreesWithItself makes sure that a difference means something.
+// TestOracleAgreesWithItself makes sure that a difference means something. Two Redis servers remove
+// an expired key at different moments, so the second one has the extreme case: it waits for a
+// command that touches the key.
 func TestOracleAgreesWithItself(t *testing.T) {
-	p := &Pair{
-		Want: &Target{Name: "redis-server", Addr: proc.RedisForTest(t).Addr},
-		Got:  &Target{Name: "redis-server again", Addr: proc.RedisForTest(t).Addr},
+	redis, again := proc.RedisForTest(t), proc.RedisForTest(t)
+	if _, err := dial(t, again).Must("DEBUG", "SET-ACTIVE-EXPIRE", "0"); err != nil {
+		t.Fatal(err)
 	}
-	t.Cleanup(p.Close)
-	runStreams(t, p, min(*timeFlag, 2*time.Second))
+	runStreams(t, twins(t, redis, again), min(*timeFlag, 2*time.Second))
 }
 
 func runStreams(t *testing.T, p *Pair, d time.Duration) {

@@ -217,6 +217,8 @@ func showReply(r *wire.Reply, err error) string {
 // Pair is a reference server and a server under test.
 type Pair struct {
 	Want, Got *Target
+
+	compare func(cmd Command, want, got *wire.Reply) bool // nil: same
 }
 
 // Close closes all connections.
@@ -235,6 +237,9 @@ func (p *Pair) Run(steps []Step) (*Difference, error) {
 		return nil, err
 	}
 	var track [numConns]tracker
+	for i := range track {
+		track[i].compare = p.compare
+	}
 	for i, s := range steps {
 		if d := p.runStep(i, s, &track[s.Conn]); d != nil {
 			return d.unlessOf72(), nil
