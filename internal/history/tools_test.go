@@ -3,6 +3,7 @@ package history_test
 import (
 	"fmt"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -239,12 +240,15 @@ func TestGaps(t *testing.T) {
 // moment the header of a snapshot has been read, but not the rest.
 type dropping struct {
 	*crashfs.FS
+	mu    sync.Mutex // guards name and opens, because the shards are loaded in parallel
 	name  string
 	opens int
 	then  func()
 }
 
 func (d *dropping) Open(name string) (vfs.File, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	if name == d.name {
 		if d.opens++; d.opens == 2 {
 			d.then()
