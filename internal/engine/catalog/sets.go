@@ -57,6 +57,9 @@ func candidate(dir *log.Dir, set snapshot.Set) snapshot.Candidate {
 	return c
 }
 
+// IsReachable reports whether the log after a set is complete.
+func IsReachable(dir *log.Dir, set snapshot.Set) bool { return candidate(dir, set).Reachable }
+
 // emptyStore returns the candidate that stands for the empty store before the very first frames.
 // first has the cursors of these frames.
 func emptyStore(dir *log.Dir, first []log.Cursor) snapshot.Candidate {

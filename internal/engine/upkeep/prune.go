@@ -72,13 +72,13 @@ func (pr *Pruner) prune(p Policy, giveUp int64) (plan []snapshot.Decision, freed
 	if err != nil {
 		return nil, 0, errors.Join(unreadable, err)
 	}
-	for _, r := range w.Removals {
-		freed += r.Bytes
-	}
 
 	// The pin is part of the manifest, which needs some space. If there is none at all, the sets go
 	// first. Until the pin moves, too much of the log is kept.
-	err = pr.setPin(p, &w)
+	err = pr.secure(p, &w)
+	for _, r := range w.Removals {
+		freed += r.Bytes
+	}
 	full := errors.Is(err, log.ErrDiskFull)
 	if full {
 		unreadable = errors.Join(unreadable, pr.remove(w.Removals))
@@ -140,12 +140,28 @@ func (pr *Pruner) pinWindow() {
 	w, unreadable, err := pr.plan(p)
 	if err == nil {
 		if unreadable == nil {
-			err = pr.setPin(p, &w)
+			err = pr.secure(p, &w)
 		}
 		pr.noteHistory(&w)
 	}
 	if err = errors.Join(unreadable, err); err != nil {
 		pr.logger.Error("can't update which part of the log the snapshots need", "error", err)
+	}
+}
+
+// secure pins the log that a plan keeps. Until then the log drops segments in the background, for
+// example when an archive catches up. A plan that has lost its beginning in this way is replaced,
+// because it would report states that are gone, and keep the wrong sets.
+func (pr *Pruner) secure(p Policy, w *prunePlan) error {
+	for {
+		if err := pr.setPin(p, w); err != nil || !w.isOutrun(pr.dir()) {
+			return err
+		}
+		next, _, err := pr.plan(p) // the first plan has reported the unreadable sets
+		if err != nil {
+			return err
+		}
+		*w = next
 	}
 }
 

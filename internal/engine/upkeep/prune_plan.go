@@ -33,6 +33,11 @@ func (w *prunePlan) pin() []log.Cursor {
 	return w.in.Sets[w.Pin].Cursors()
 }
 
+// isOutrun reports whether the set at the pin has lost log since it was surveyed.
+func (w *prunePlan) isOutrun(dir *log.Dir) bool {
+	return w.Pin >= 0 && w.in.Sets[w.Pin].Reachable && !catalog.IsReachable(dir, w.in.Sets[w.Pin].Set)
+}
+
 // survey returns a plan that is not decided yet, with what the files of a directory tell.
 func survey(fsys vfs.FS, dir *log.Dir, p *Policy, nowMS int64) (w prunePlan, unreadable, err error) {
 	sets, unreadable, err := catalog.Retained(fsys, dir)
