@@ -170,3 +170,22 @@ func TestManyFlushes(t *testing.T) {
 		t.Error("that is more than twice as much")
 	}
 }
+
+// Each flush ends a segment in every shard. The archiver must forget those that leave the disk.
+func TestGoneSegmentsAreForgotten(t *testing.T) {
+	x := newAging(t, shards, 0)
+	for range 20 {
+		x.write()
+		x.s.Do("FLUSHALL")
+		x.pass()
+	}
+	x.hour(false)
+
+	onDisk := 0
+	for shard := range shards {
+		onDisk += len(x.s.E.Dir().Log(shard).SegmentList())
+	}
+	if n := x.a.RememberedSegments(); n > onDisk {
+		t.Errorf("the archiver remembers %d segments, and the directory has %d", n, onDisk)
+	}
+}

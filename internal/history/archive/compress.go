@@ -86,14 +86,21 @@ func (s *shardPart) find(number uint64) *segment {
 }
 
 // uncompressed returns the segments that are on disk, have ended and may still be compressed.
+// It forgets the segments that have left the disk, or a.raw would grow with each flush.
 func (a *Archiver) uncompressed() (all []rawSegment) {
+	raw := make(map[rawID]bool)
 	for i := range a.own.Shards {
 		for _, info := range a.dir.Log(i).SegmentList() {
-			if g := a.own.Shards[i].starting(info.Start); g != nil && a.mayCompress(i, g) {
+			switch g := a.own.Shards[i].starting(info.Start); {
+			case g == nil: // not uploaded yet, or moved to a page
+			case a.mayCompress(i, g):
 				all = append(all, rawSegment{rawID{i, g.Number}, info})
+			case a.raw[rawID{i, g.Number}]:
+				raw[rawID{i, g.Number}] = true
 			}
 		}
 	}
+	a.raw = raw
 	return all
 }
 

@@ -53,3 +53,6 @@ func ShortenS3Second(t *testing.T, second time.Duration) {
 	t.Cleanup(func() { s3ThrottlePause, minio.DefaultRetryUnit = pause, unit })
 	s3ThrottlePause, minio.DefaultRetryUnit = second, unit/(time.Second/second)
 }
+
+// RememberedSegments returns the number of segments that the archiver has a note on.
+func (a *Archiver) RememberedSegments() int { return len(a.raw) }
