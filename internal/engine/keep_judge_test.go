@@ -207,17 +207,30 @@ func (m *month) countFiles() (files int, bytes int64) {
 // usage has the amount of each resource.
 type usage map[string]int64
 
-// measure returns the least of a few samples, so that background work does not count.
-func (m *month) measure(files int) usage {
-	// An open directory allocates its buffers for sealing once, at the first large segment. That would
-	// look like growth if it came after day 3. The padding compresses to nearly nothing.
-	m.Do("SET padding " + strings.Repeat("x", 200<<10))
-	m.Do("DEL padding")
-	noError(m.t, m.E.Dir().EndSegments())
+// fillBuffers seals large segments and reads them. An open directory allocates its buffers for
+// sealing at the first such segment, and caches the chunks that were read last. The month has these
+// segments only by chance, so both would look like growth if they came after day 3.
+func (m *month) fillBuffers() {
+	const cachedChunks = 4 // in a shrunk cache
+	m.E.Dir().ShrinkCache(true)
+	defer m.E.Dir().ShrinkCache(false)
+	for range cachedChunks {
+		m.Do("SET padding " + strings.Repeat("x", 200<<10)) // it compresses to nearly nothing
+		m.Do("DEL padding")
+		noError(m.t, m.E.Dir().EndSegments())
+	}
 	_, err := m.E.Dir().Seal()
 	noError(m.t, err)
 	m.changedMS = m.Clock.Now() // the padding misleads the estimate of how well the log compresses
 
+	h, err := history.Live(m.t.Context(), m.E)
+	noError(m.t, err)
+	m.read(h, m.Clock.Now())
+}
+
+// measure returns the least of a few samples, so that background work does not count.
+func (m *month) measure(files int) usage {
+	m.fillBuffers()
 	u := usage{"files": int64(files), "descriptors": math.MaxInt64, "goroutines": math.MaxInt64, "heap": math.MaxInt64}
 	for range 5 {
 		runtime.GC()
