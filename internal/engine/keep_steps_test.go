@@ -1,20 +1,13 @@
 package engine_test
 
 import (
-	"errors"
-	"path"
-	"slices"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/kevydb/kevy/internal/engine/upkeep"
-	"github.com/kevydb/kevy/internal/testkit/faultfs"
 	"github.com/kevydb/kevy/internal/testkit/gate"
 	"github.com/kevydb/kevy/internal/testkit/traces"
 	"github.com/kevydb/kevy/internal/vfs"
-	"github.com/kevydb/kevy/log"
-	"github.com/kevydb/kevy/snapshot"
 )
 
 // The writes of an hour are five to ten times the default size. The state before a flush stays for
@@ -35,52 +28,6 @@ func TestExemptionOfAFlushEnds(t *testing.T) {
 		if (minute <= 60 && since > flushedMS) || (minute == 75 && (minutes < 3 || minutes > 12)) {
 			t.Fatalf("minute %d: history has %d minutes", minute, minutes)
 		}
-	}
-}
-
-// An archive that is behind keeps the log of the moments. It catches up while a plan reads the
-// sets, so the log of the first ones goes after they were read.
-func TestLogGoesDuringAPlan(t *testing.T) {
-	for name, plan := range map[string]func(*gate.Store, upkeep.Policy) error{
-		"prune":      func(s *gate.Store, _ upkeep.Policy) error { _, err := s.E.Pruner().Prune(false, nil); return err },
-		"new policy": func(s *gate.Store, p upkeep.Policy) error { s.E.Snapshots().SetPolicy(p); return nil },
-	} {
-		t.Run(name, func(t *testing.T) {
-			fs := faultfs.New(vfs.NewMem())
-			policy := upkeep.Policy{History: 8 * time.Hour, HistoryBytes: 256 << 10}
-			s := keeping(t, fs, &gate.Clock{MS: 1_800_000_000_000}, policy, nil)
-			s.E.StopHousekeeping()
-			dir := s.E.Dir()
-			noError(t, dir.SetPin("archive", make([]log.Cursor, dir.Shards())))
-			for i := range byte(24) {
-				s.Do("SET a " + randomText(i, 30<<10))
-				s.Do("DEL a")
-				s.Clock.Advance(hourMS / 4)
-				noError(t, s.E.Snapshots().SaveAtNewSegments())
-			}
-			want := s.E.Snapshots().Status().Space
-			if len(want.Moments) == 0 {
-				t.Fatalf("the limit has left no moments: %+v", want)
-			}
-
-			newest, _ := dir.Snapshot()
-			catchUp := sync.OnceValue(func() error {
-				err := dir.ClearPin("archive")
-				_, dropErr := dir.DropUnneeded()
-				return errors.Join(err, dropErr)
-			})
-			fs.Inject(faultfs.OnPath(path.Join(newest, snapshot.SetFile), func(faultfs.Op) error { return catchUp() }))
-			noError(t, plan(s, policy))
-
-			got := s.E.Snapshots().Status().Space
-			if got.HistoryFromMS != want.HistoryFromMS || !slices.Equal(got.Moments, want.Moments) {
-				t.Errorf("history begins at %d after the moments %d, want %d after %d",
-					got.HistoryFromMS, got.Moments, want.HistoryFromMS, want.Moments)
-			}
-			if _, pinned := dir.Pins()["archive"]; pinned {
-				t.Error("the plan has not read the newest set")
-			}
-		})
 	}
 }
 

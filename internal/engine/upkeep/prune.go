@@ -82,7 +82,7 @@ func (pr *Pruner) prune(p Policy, giveUp int64) (plan []snapshot.Decision, freed
 	full := errors.Is(err, log.ErrDiskFull)
 	if full {
 		unreadable = errors.Join(unreadable, pr.remove(w.Removals))
-		err = pr.setPin(p, &w)
+		err = pr.secure(p, &w)
 	}
 	if err != nil {
 		if !full { // nothing is removed
@@ -157,8 +157,10 @@ func (pr *Pruner) secure(p Policy, w *prunePlan) error {
 		if err := pr.setPin(p, w); err != nil || !w.isOutrun(pr.dir()) {
 			return err
 		}
-		next, _, err := pr.plan(p) // the first plan has reported the unreadable sets
-		if err != nil {
+
+		// A plan without one of the sets would give up that set's log.
+		next, unreadable, err := pr.plan(p)
+		if err = errors.Join(unreadable, err); err != nil {
 			return err
 		}
 		*w = next
