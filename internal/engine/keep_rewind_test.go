@@ -11,10 +11,11 @@ import (
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
+	"github.com/kevydb/kevy/snapshot"
 )
 
-// An old primary has a frame that no node will commit, and history-max-age asks for a snapshot.
-func TestRewindWhileASnapshotIsDue(t *testing.T) {
+// deposedPrimary returns a replica with a frame after fork that no node will commit.
+func deposedPrimary(t *testing.T) (e *Engine, fork []log.Cursor) {
 	check := func(err error) {
 		t.Helper()
 		if err != nil {
@@ -23,22 +24,57 @@ func TestRewindWhileASnapshotIsDue(t *testing.T) {
 	}
 	e, _, err := Open(Options{Rounds: true, Log: log.Options{FS: vfs.NewMem(), Dir: "data", Shards: 2}})
 	check(err)
-	defer func() { check(e.Close(true)) }()
+	t.Cleanup(func() { check(e.Close(true)) })
 	check(e.Promote())
-	_, fork := e.Tails()
+	_, fork = e.Tails()
 	c := e.NewCtx()
 	c.Args, c.W = bytes.Fields([]byte("SET a 1")), new(resp.Writer)
 	c.Cmd, _ = command.Resolve(c.Args)
 	e.Run(c, new(Ticket))
 	check(e.BecomeReplica())
-
 	e.SetCommitPatience(time.Hour)
-	e.Snapshots().SetPolicy(upkeep.Policy{MaxAge: 16 * time.Millisecond})
-	wait.For(t, "the snapshot waits for the commit", func() bool {
-		e.rounds.mu.Lock()
-		defer e.rounds.mu.Unlock()
-		return len(e.rounds.waiting) > 0
-	})
-	_, err = e.Rewind(fork)
-	check(err)
+	return e, fork
+}
+
+// A node gets no commit until it has replaced its log. So no snapshot that waits for one may be in
+// the way, whatever has started it. A disk that is short of space starts one after the other.
+func TestReplaceTheLogWhileASnapshotWaits(t *testing.T) {
+	starts := map[string]func(*upkeep.Snapshotter){
+		"history-max-age": func(s *upkeep.Snapshotter) { s.SetPolicy(upkeep.Policy{MaxAge: 16 * time.Millisecond}) },
+		"scheduler":       func(s *upkeep.Snapshotter) { s.Schedule(upkeep.RewriteLog) },
+	}
+	replacements := map[string]func(*Engine, []log.Cursor) error{
+		"rewind": func(e *Engine, fork []log.Cursor) error {
+			_, err := e.Rewind(fork)
+			return err
+		},
+		"full copy": func(e *Engine, _ []log.Cursor) error {
+			b, err := e.BeginBootstrap(snapshot.Set{ID: snapshot.FormatID(1), Shards: make([]snapshot.ShardSet, 2)})
+			if err != nil {
+				return err
+			}
+			return b.Abandon()
+		},
+	}
+	for cause, start := range starts {
+		for name, replace := range replacements {
+			t.Run(cause+"/"+name, func(t *testing.T) {
+				e, fork := deposedPrimary(t)
+				start(e.Snapshots())
+				wait.For(t, "the snapshot waits for the commit", func() bool {
+					e.rounds.mu.Lock()
+					defer e.rounds.mu.Unlock()
+					return len(e.rounds.waiting) > 0
+				})
+				if err := replace(e, fork); err != nil {
+					t.Fatal(err)
+				}
+
+				// Such a failure would make the node refuse writes when it is the primary again.
+				if s := e.Snapshots().Status(); s.Count > 0 || s.ByKind[upkeep.RewriteLog].Failures > 0 {
+					t.Errorf("a set was published, or a failure was counted: %+v", s)
+				}
+			})
+		}
+	}
 }

@@ -25,7 +25,8 @@
 //	they fail      Save, BGSave, Prune, a Replacement
 //	they go ahead  freeing a full disk
 //
-// Close interrupts a snapshot, and waits for all holders.
+// In a replica group, a Replacement cancels a snapshot that still waits for its commit. Close
+// interrupts any snapshot, and waits for all holders.
 //
 // # Snapshots
 //

@@ -16,6 +16,8 @@ const (
 	afterSnapshot lockMode = iota
 	// unlessSnapshot fails while a snapshot is being written, and waits for any other holder.
 	unlessSnapshot
+	// unlessCommitted is unlessSnapshot, but ends a snapshot that still waits for its commit.
+	unlessCommitted
 	// besideSnapshot shares the lock with a snapshot, and fails at once for any other holder. A full
 	// disk can't wait for a snapshot, which may need the very space that is to be freed.
 	besideSnapshot
@@ -32,7 +34,8 @@ type maintenanceLock struct {
 
 	mu       sync.Mutex
 	released sync.Cond
-	snapshot error // while a snapshot holds the lock: the error for those who don't wait
+	snapshot error       // while a snapshot holds the lock: the error for those who don't wait
+	cancel   func() bool // of that snapshot, or nil: see allowCancel
 	job      bool
 	closed   bool
 }
@@ -60,7 +63,13 @@ func (l *maintenanceLock) acquire(mode lockMode) (release func(), err error) {
 	if err := l.await(mode); err != nil {
 		return nil, err
 	}
+
+	// The job has the lock before a canceled snapshot ends, so that the next one can't get ahead.
 	l.job = true
+	for mode == unlessCommitted && l.snapshot != nil {
+		l.released.Wait()
+	}
+
 	return sync.OnceFunc(func() {
 		l.afterJob()
 		l.mu.Lock()
@@ -88,12 +97,20 @@ func (l *maintenanceLock) beginSnapshot(mode lockMode, busy error, begin func() 
 	return nil
 }
 
+// allowCancel lets unlessCommitted end the running snapshot. cancel reports whether the snapshot
+// was still waiting for its commit, and must not block.
+func (l *maintenanceLock) allowCancel(cancel func() bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.cancel = cancel
+}
+
 // endSnapshot releases the lock that beginSnapshot has acquired.
 func (l *maintenanceLock) endSnapshot(end func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	end()
-	l.snapshot = nil
+	l.snapshot, l.cancel = nil, nil
 	l.released.Broadcast()
 }
 
@@ -107,6 +124,8 @@ func (l *maintenanceLock) await(mode lockMode) error {
 			return nil
 		case l.job, mode == afterSnapshot && l.snapshot != nil:
 			l.released.Wait()
+		case mode == unlessCommitted && l.cancel != nil && l.writable() == nil && l.cancel():
+			return nil
 		default:
 			return cmp.Or(l.writable(), l.snapshot)
 		}

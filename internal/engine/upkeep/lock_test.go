@@ -47,9 +47,11 @@ func TestLockModes(t *testing.T) {
 	}{
 		{true, afterSnapshot, errWaiting, nil},
 		{true, unlessSnapshot, ErrSaving, ErrSaving},
+		{true, unlessCommitted, ErrSaving, ErrSaving},
 		{true, besideSnapshot, nil, nil},
 		{false, afterSnapshot, errWaiting, nil},
 		{false, unlessSnapshot, errWaiting, nil},
+		{false, unlessCommitted, errWaiting, nil},
 		{false, besideSnapshot, errLocked, errLocked},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -62,6 +64,36 @@ func TestLockModes(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestCommittedSnapshotIsNotCanceled(t *testing.T) {
+	l, _ := heldLock(t, true)
+	l.allowCancel(func() bool { return false })
+	if _, err := l.acquire(unlessCommitted); err != ErrSaving {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestJobFollowsTheSnapshotThatItCancels(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, release := heldLock(t, true)
+		l.allowCancel(func() bool { return true })
+		var ran atomic.Bool
+		job := func() error {
+			ran.Store(true)
+			return nil
+		}
+		go func() { _ = l.do(unlessCommitted, job) }()
+		if synctest.Wait(); ran.Load() {
+			t.Error("the job has run beside the snapshot")
+		}
+
+		release()
+		if err := l.beginSnapshot(unlessSnapshot, ErrSaving, func() error { return nil }); err != nil || !ran.Load() {
+			t.Errorf("the next snapshot got %v, and the job has run before it: %v", err, ran.Load())
+		}
+		l.endSnapshot(func() {})
+	})
 }
 
 func TestCloseWaitsForTheHolder(t *testing.T) {

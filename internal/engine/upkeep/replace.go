@@ -23,8 +23,11 @@ type Replacement struct {
 
 // BeginReplacement stops snapshots and pruning until End. It returns ErrSaving or ErrRewriting
 // while a snapshot is being written.
+//
+// It cancels a snapshot that waits for a commit, because a node gets none until its log is
+// replaced. On a disk that is short of space, such snapshots follow each other without a pause.
 func (k *Keeper) BeginReplacement() (*Replacement, error) {
-	unlock, err := k.lock.acquire(unlessSnapshot)
+	unlock, err := k.lock.acquire(unlessCommitted)
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"runtime/debug"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"github.com/kevydb/kevy/internal/engine/catalog"
@@ -22,6 +23,8 @@ var (
 	ErrRewriting = errors.New("ERR Background append only file rewriting already in progress")
 	// ErrNoDirectory is returned by snapshots of a store that lives in memory only.
 	ErrNoDirectory = errors.New("ERR this store has no directory: it lives in memory only")
+
+	errLogReplaced = errors.New("the replica group has not confirmed the writes, and this node is replacing its log")
 )
 
 // Snapshotter takes the snapshots of a store, one at a time: on request, and when its Policy says
@@ -93,8 +96,7 @@ func (sn *Snapshotter) BGSave(kind SaveKind) error {
 // SaveAtNewSegments ends the newest segment of each shard, and then takes a snapshot. So the new
 // set needs no segment with a frame from before the call.
 func (sn *Snapshotter) SaveAtNewSegments() error {
-	// The last frames of an old primary may never be committed. A snapshot that waited for them would
-	// keep away the rewind that removes them.
+	// The last frames of an old primary may never be committed. Its set would be written in vain.
 	if err := sn.store.AwaitCommit(); err != nil {
 		return err
 	}
@@ -189,9 +191,7 @@ func (sn *Snapshotter) writeSet(committed bool) (set snapshot.Set, err error) {
 	// The files are written while the commit is awaited. On a node, the commit needs the rest of a
 	// round, which can make the views keep more memory than there is.
 	if committed {
-		commit := make(chan error, 1)
-		go func() { commit <- sn.store.AwaitCommit() }()
-		f.Approval = commit
+		f.Approval = sn.watchCommit()
 	}
 
 	sn.status.update(func(s *Status) { s.KeysTotal = int64(f.Keys()) })
@@ -207,6 +207,26 @@ func (sn *Snapshotter) writeSet(committed bool) (set snapshot.Set, err error) {
 	// The set is in use. If something old can't be removed, the snapshot has not failed.
 	sn.pruner.pruneNow()
 	return set, nil
+}
+
+// watchCommit returns a channel that gets one result: that of the commit of all that is in the logs
+// now, or errLogReplaced if a Replacement begins first.
+func (sn *Snapshotter) watchCommit() <-chan error {
+	result := make(chan error, 1)
+	var once sync.Once
+	decide := func(err error) (first bool) {
+		once.Do(func() {
+			result <- err
+			first = true
+		})
+		return first
+	}
+
+	if sn.opt.InGroup {
+		sn.lock.allowCancel(func() bool { return decide(errLogReplaced) })
+	}
+	go func() { decide(sn.store.AwaitCommit()) }()
+	return result
 }
 
 // mostGivenUp is how many snapshots in a row a node gives up for lack of memory. The next one must
@@ -243,8 +263,8 @@ func (sn *Snapshotter) record(s *Status, set *snapshot.Set, err error) {
 		s.Failures++
 		s.RetryMS = now + backoff(s.Failures).Milliseconds()
 		// A missing commit, a full copy and short memory are no reason for stop-writes-on-bgsave-error.
-		passing := errors.Is(err, keyspaces.ErrCopying) || errors.Is(err, snapwriter.ErrGivenUp)
-		if !passing && !sn.store.IsUncommitted(err) {
+		uncommitted := sn.store.IsUncommitted(err) || errors.Is(err, errLogReplaced)
+		if !uncommitted && !errors.Is(err, keyspaces.ErrCopying) && !errors.Is(err, snapwriter.ErrGivenUp) {
 			k.Failures++
 		}
 		return
