@@ -8,12 +8,13 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/lockorder"
+	"github.com/kevydb/kevy/internal/engine/upkeep"
 	"github.com/kevydb/kevy/log"
 )
 
 // ErrUncommitted ends a wait for a commit without success. The writes may still become part of the
 // replica group's history, so nobody may be told that they have failed.
-var ErrUncommitted = errors.New("the replica group has not confirmed the writes: their outcome is unknown")
+var ErrUncommitted = upkeep.ErrUncommitted
 
 // defaultPatience is how long a wait for a commit lasts until SetCommitPatience is called.
 const defaultPatience = 6 * time.Second

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"bytes"
+	"errors"
 	"testing"
 	"time"
 
@@ -70,9 +71,12 @@ func TestReplaceTheLogWhileASnapshotWaits(t *testing.T) {
 					t.Fatal(err)
 				}
 
-				// Such a failure would make the node refuse writes when it is the primary again.
-				if s := e.Snapshots().Status(); s.Count > 0 || s.ByKind[upkeep.RewriteLog].Failures > 0 {
-					t.Errorf("a set was published, or a failure was counted: %+v", s)
+				// A counted failure would make the node refuse writes when it is the primary again. An error
+				// other than that of a missing commit would call off a shutdown that has started the snapshot.
+				s := e.Snapshots().Status()
+				k := s.ByKind[upkeep.RewriteLog]
+				if s.Count > 0 || k.Failures > 0 || k.Tried && !errors.Is(k.Err, ErrUncommitted) {
+					t.Errorf("%d sets were published, %d failures were counted, and the error is %v", s.Count, k.Failures, k.Err)
 				}
 			})
 		}

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"errors"
 	"math"
 	"time"
 
@@ -169,5 +168,3 @@ func (e upkeepStore) PrimaryPoint() ([]log.Cursor, error) {
 	}
 	return e.ConsistentPoint()
 }
-
-func (upkeepStore) IsUncommitted(err error) bool { return errors.Is(err, ErrUncommitted) }

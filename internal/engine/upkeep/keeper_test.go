@@ -46,10 +46,10 @@ func TestWhenASnapshotIsDue(t *testing.T) {
 
 func TestUncommittedStateIsSavedOnlyForANode(t *testing.T) {
 	k, s := start(t, Policy{}, 0)
-	s.groupErr = errUncommitted
+	s.groupErr = ErrUncommitted
 	err := k.Snapshots.Save()
 	st := k.Snapshots.Status()
-	if !s.IsUncommitted(err) || st.Sets != 0 || st.RetryMS <= s.Now() || st.ByKind[SaveData].Failures != 0 {
+	if !errors.Is(err, ErrUncommitted) || st.Sets != 0 || st.RetryMS <= s.Now() || st.ByKind[SaveData].Failures != 0 {
 		t.Errorf("want no set, a backoff, and no failure that stops writes: %v, %+v", err, st)
 	}
 
@@ -76,7 +76,7 @@ func TestPolicyIsStoredAndCarriedOut(t *testing.T) {
 func TestForgetNeedsTheGroupAndWaitsForReplicas(t *testing.T) {
 	k, s := start(t, Policy{History: time.Hour, Keep: 3}, 3)
 	point := s.Tails()
-	s.groupErr = errUncommitted
+	s.groupErr = ErrUncommitted
 	if _, err := k.Eraser.Forget(point, false); err != errNotConfirmed || k.Eraser.Status().Before != nil {
 		t.Fatalf("an unconfirmed primary got %v, with %+v", err, k.Eraser.Status())
 	}

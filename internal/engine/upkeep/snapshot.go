@@ -23,8 +23,6 @@ var (
 	ErrRewriting = errors.New("ERR Background append only file rewriting already in progress")
 	// ErrNoDirectory is returned by snapshots of a store that lives in memory only.
 	ErrNoDirectory = errors.New("ERR this store has no directory: it lives in memory only")
-
-	errLogReplaced = errors.New("the replica group has not confirmed the writes, and this node is replacing its log")
 )
 
 // Snapshotter takes the snapshots of a store, one at a time: on request, and when its Policy says
@@ -210,7 +208,7 @@ func (sn *Snapshotter) writeSet(committed bool) (set snapshot.Set, err error) {
 }
 
 // watchCommit returns a channel that gets one result: that of the commit of all that is in the logs
-// now, or errLogReplaced if a Replacement begins first.
+// now, or ErrUncommitted if a Replacement begins first.
 func (sn *Snapshotter) watchCommit() <-chan error {
 	result := make(chan error, 1)
 	var once sync.Once
@@ -223,7 +221,7 @@ func (sn *Snapshotter) watchCommit() <-chan error {
 	}
 
 	if sn.opt.InGroup {
-		sn.lock.allowCancel(func() bool { return decide(errLogReplaced) })
+		sn.lock.allowCancel(func() bool { return decide(ErrUncommitted) })
 	}
 	go func() { decide(sn.store.AwaitCommit()) }()
 	return result
@@ -263,8 +261,8 @@ func (sn *Snapshotter) record(s *Status, set *snapshot.Set, err error) {
 		s.Failures++
 		s.RetryMS = now + backoff(s.Failures).Milliseconds()
 		// A missing commit, a full copy and short memory are no reason for stop-writes-on-bgsave-error.
-		uncommitted := sn.store.IsUncommitted(err) || errors.Is(err, errLogReplaced)
-		if !uncommitted && !errors.Is(err, keyspaces.ErrCopying) && !errors.Is(err, snapwriter.ErrGivenUp) {
+		passing := errors.Is(err, keyspaces.ErrCopying) || errors.Is(err, snapwriter.ErrGivenUp)
+		if !passing && !errors.Is(err, ErrUncommitted) {
 			k.Failures++
 		}
 		return

@@ -12,7 +12,7 @@ import (
 // TestViewsCloseBeforeTheCommit: a snapshot that waits for a commit holds no views, and publishes
 // its set only if the commit comes.
 func TestViewsCloseBeforeTheCommit(t *testing.T) {
-	for result, want := range map[error]int{nil: 1, errUncommitted: 0} {
+	for result, want := range map[error]int{nil: 1, ErrUncommitted: 0} {
 		k, s := start(t, Policy{}, 0)
 		s.Set("a", "1")
 		s.commit, s.closed = make(chan error, 1), make(chan int, 2*s.Log.Shards())

@@ -1,11 +1,15 @@
 package upkeep
 
 import (
+	"errors"
 	"time"
 
 	"github.com/kevydb/kevy/internal/engine/snapwriter"
 	"github.com/kevydb/kevy/log"
 )
+
+// ErrUncommitted is the error of Store.AwaitCommit if the commit does not come.
+var ErrUncommitted = errors.New("the replica group has not confirmed the writes: their outcome is unknown")
 
 // Store is all that housekeeping needs of the engine. Its methods are called concurrently.
 type Store interface {
@@ -32,8 +36,6 @@ type Store interface {
 
 	// AwaitCommit returns when the replica group has committed all that is in the logs now.
 	AwaitCommit() error
-	// IsUncommitted reports whether err says that the replica group has not done so.
-	IsUncommitted(err error) bool
 	// PrimaryPoint returns the present as a durable, committed point. It fails on a replica.
 	PrimaryPoint() ([]log.Cursor, error)
 	// ConfirmPrimary fails unless the replica group confirms that this node is its primary.

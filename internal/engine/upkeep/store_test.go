@@ -1,7 +1,6 @@
 package upkeep
 
 import (
-	"errors"
 	"log/slog"
 	"testing"
 	"time"
@@ -12,8 +11,6 @@ import (
 	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
 )
-
-var errUncommitted = errors.New("not committed")
 
 // fakeStore implements Store. Its state, usage, replica group and free space are what the test
 // sets. The scheduler is stopped, so the test takes each step.
@@ -34,7 +31,6 @@ func (s *fakeStore) TakeFlush() int64                      { return 0 }
 func (s *fakeStore) Usage() Usage                          { return s.usage }
 func (s *fakeStore) EndSegments() error                    { return s.Log.EndSegments() }
 func (s *fakeStore) Resume(next *log.Dir, _ *log.Recovery) { s.Log = next }
-func (s *fakeStore) IsUncommitted(err error) bool          { return errors.Is(err, errUncommitted) }
 func (s *fakeStore) PrimaryPoint() ([]log.Cursor, error)   { return s.Tails(), nil }
 func (s *fakeStore) ConfirmPrimary() error                 { return s.groupErr }
 
