@@ -75,7 +75,7 @@ func TestReplaceTheLogWhileASnapshotWaits(t *testing.T) {
 				// other than that of a missing commit would call off a shutdown that has started the snapshot.
 				s := e.Snapshots().Status()
 				k := s.ByKind[upkeep.RewriteLog]
-				if s.Count > 0 || k.Failures > 0 || k.Tried && !errors.Is(k.Err, ErrUncommitted) {
+				if s.Count > 0 || k.Failures > 0 || (k.Tried && !errors.Is(k.Err, ErrUncommitted)) {
 					t.Errorf("%d sets were published, %d failures were counted, and the error is %v", s.Count, k.Failures, k.Err)
 				}
 			})
