@@ -25,8 +25,9 @@
 // have them then. The consumer gets these slots as a gap.
 //
 // The ledger knows groups by name, but a position fits only the log that it came from. So a new
-// group of the same name, or one that is back from an old backup, causes a gap. So does a move
-// whose marker "acquired" is in no log that can be read, and an assignment of slots.
+// group of the same name, or one that is back from an old backup, causes a gap, unless the consumer
+// has seen all slots of the earlier group arrive elsewhere. A move whose marker "acquired" is in no
+// log that can be read causes a gap too, and so does an assignment of slots.
 //
 // # Decisions
 //

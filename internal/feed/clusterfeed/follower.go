@@ -166,7 +166,7 @@ func (f *Follower) follow(ctx context.Context, group string) error {
 		case err == nil, errors.Is(err, errIdle), ctx.Err() != nil:
 		// Nothing has failed: the group has another state now, or Run is ending.
 		case errors.Is(err, ErrGap), failed.gone(err):
-			// The group's slots leave the ledger, which wakes repairGaps.
+			// The group's slots, if any, leave the ledger, which wakes repairGaps.
 			failed = failures{}
 			f.Answered(group)
 			if err := f.update(ctx, func(l *Ledger) *Update { return &Update{Ledger: l.without(group)} }); err != nil {

@@ -118,12 +118,24 @@ func (l *Ledger) after(name string, m *slot.Marker) *Ledger {
 	g.Slots = g.Slots.Intersect(m.Owned)
 
 	// A group that has ceded its last slots becomes idle, unless other slots are on their way to it.
-	awaited := slices.ContainsFunc(l.Transit, func(t Transit) bool { return t.To == name && t.Ceded })
-	if m.Event == slot.Ceded && m.Owned.Empty() && !awaited {
+	if m.Event == slot.Ceded && m.Owned.Empty() && !l.awaits(name) {
 		g = Group{State: Idle, Since: m.Move + 1}
 	}
 	l.Groups[name] = g
 	return l
+}
+
+// awaits reports whether a group has logged a marker "acquired" that the consumer needs.
+func (l *Ledger) awaits(name string) bool {
+	return slices.ContainsFunc(l.Transit, func(t Transit) bool { return t.To == name && t.Ceded })
+}
+
+// drained reports whether a group has released its last slots, and the consumer has seen their
+// target acquire them. The group's next marker can only be "ceded" then.
+func (l *Ledger) drained(name string) bool {
+	g := l.Groups[name]
+	return g.Slots.Empty() && g.Marker == nameOf(&slot.Marker{Move: g.Since, Event: slot.Released}) &&
+		!slices.ContainsFunc(l.Transit, func(t Transit) bool { return t.Move == g.Since })
 }
 
 // take removes the slots of a move from the transit, and returns them.
@@ -175,6 +187,18 @@ func (l *Ledger) cede(move uint64) {
 // from that group are missing then.
 func (l *Ledger) without(name string) *Ledger {
 	l = l.clone()
+
+	// A drained group may be forgotten before the consumer has read "ceded". No change is missing, so
+	// a new group of that name is joined like any other.
+	if l.drained(name) {
+		g := Group{State: Idle, Since: l.Groups[name].Since + 1}
+		if l.awaits(name) {
+			g.State = Joining
+		}
+		l.Groups[name] = g
+		return l
+	}
+
 	l.Groups[name] = Group{State: Lost}
 	l.Transit = slices.DeleteFunc(l.Transit, func(t Transit) bool {
 		return t.From == name && !t.Ceded || t.To == name && t.Ceded
