@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/base/slot"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
 // step is a marker that the reader of a group comes to. Without a marker, the reader finds a gap.
@@ -101,5 +102,18 @@ func TestGapInADrainedGroup(t *testing.T) {
 				t.Errorf("the slots %q are missing, want %q", missing, c.missing)
 			}
 		})
+	}
+}
+
+// TestStartInADrainedGroup: a consumer that begins between "acquired" and "ceded" does not need the
+// rest of the source's log either.
+func TestStartInADrainedGroup(t *testing.T) {
+	moved := slot.SetOf(slot.Range{Last: 99})
+	c := cut{&topology.Topology{Groups: []topology.Group{{Name: "g1"}, {Name: "g2"}}}, map[string]point{
+		"g1": {marker: &slot.Marker{Event: slot.Acquired, Move: 8, Slots: moved, Other: "g2", Owned: slot.All()}},
+		"g2": {marker: &slot.Marker{Event: slot.Released, Move: 8, Slots: moved, Other: "g1"}},
+	}}
+	if g := c.fill(new(Ledger)).Ledger.without("g2").Groups["g2"]; g != (Group{State: Idle, Since: 9}) {
+		t.Errorf("g2 is %q since move %d", g.State, g.Since)
 	}
 }

@@ -275,7 +275,7 @@ func (c *cut) fill(l *Ledger) *Update {
 func (p *point) group() Group {
 	g := Group{State: Reading, Slots: p.marker.Owned}
 	if !p.derived {
-		g.Marker = nameOf(p.marker)
+		g.Marker, g.Since = nameOf(p.marker), p.marker.Move
 	}
 	return g
 }
