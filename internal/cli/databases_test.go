@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
@@ -52,6 +53,7 @@ func checkDatabases(t *testing.T, dir, prefix, want, commands string) {
 
 // TestToolsDatabases: the tools keep the databases apart.
 func TestToolsDatabases(t *testing.T) {
+	tier.Long(t)
 	dir, work := filepath.Join(t.TempDir(), "data"), t.TempDir()
 	s := proc.StartIn(t, dir, "--shards", "3", "--databases", "16")
 	c := wire.DialT(t, s.Addr)

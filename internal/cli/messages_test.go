@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 	"github.com/kevydb/kevy/internal/vfs"
 )
@@ -57,6 +58,7 @@ func namesBelow(t *testing.T, dir string) (names []string) {
 // TestPlacesAreRecognized names archives and data directories in each other's way, and by their
 // parts.
 func TestPlacesAreRecognized(t *testing.T) {
+	tier.Long(t)
 	dir := enterStore(t)
 	for _, to := range []string{"odd%#/backup", "cluster/group-g1", "lost"} {
 		if err := os.CopyFS(to, os.DirFS("backup")); err != nil {

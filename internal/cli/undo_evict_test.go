@@ -7,10 +7,12 @@ import (
 
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/history/past"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // TestUndoAdvisesEvict: the refusal on a full server ends with a command that works.
 func TestUndoAdvisesEvict(t *testing.T) {
+	tier.Long(t)
 	u := startUndoTest(t)
 	value := strings.Repeat("v", 1000)
 	u.each(300, "SET item:%d "+value)

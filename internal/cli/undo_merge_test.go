@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
@@ -103,6 +104,7 @@ func TestUndoPlanExplains(t *testing.T) {
 
 // TestUndoJSONHasEveryConflict checks a plan, also that of a replica, and a result.
 func TestUndoJSONHasEveryConflict(t *testing.T) {
+	tier.Long(t)
 	u := startUndoTest(t)
 	replica := proc.StartIn(t, t.TempDir(), "--replicaof", strings.Replace(u.addr, ":", " ", 1))
 	follows := func() {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -35,6 +36,7 @@ func followGoal(t *testing.T, out, goal string) string {
 }
 
 func TestPlanLeadsToOnlyField(t *testing.T) {
+	tier.Long(t)
 	u := startUndoTest(t)
 	u.fill(300, `SET product:# {"price":450,"stock":1#,"at":1}`)
 	u.send("SET visits 1", "HSET h price 450 stock 10", "CLIENT SETNAME v2", "INCR visits", "HSET h price 0 stock 9",
@@ -67,6 +69,7 @@ func TestPlanLeadsToOnlyField(t *testing.T) {
 }
 
 func TestPathsOfALargePlan(t *testing.T) {
+	tier.Long(t)
 	u := startUndoTest(t)
 	u.fill(3000, `SET p:# {"price":450}`)
 	u.send("CLIENT SETNAME v2")
@@ -78,6 +81,7 @@ func TestPathsOfALargePlan(t *testing.T) {
 }
 
 func TestOddPathsStayText(t *testing.T) {
+	tier.Long(t)
 	u := startUndoTest(t)
 	const object = `{"a.b":{"it's\"$(x)<b>\u001b":%d},"list":[%[1]d]}`
 	u.send("SET k "+fmt.Sprintf(object, 1), "CLIENT SETNAME v2", "SET k "+fmt.Sprintf(object, 0))
@@ -88,6 +92,7 @@ func TestOddPathsStayText(t *testing.T) {
 }
 
 func TestTimestampsHideNoPrice(t *testing.T) {
+	tier.Long(t)
 	u := startUndoTest(t)
 	u.fill(300, `SET cart:# {"price":450,"at":1}`)
 	u.send("CLIENT SETNAME v2")
@@ -126,6 +131,7 @@ func TestSessionsThatStayWrong(t *testing.T) {
 }
 
 func TestSessionThatOutlivesItsTTL(t *testing.T) {
+	tier.Long(t)
 	u := startUndoTest(t)
 
 	// On a busy machine the first TTL may pass before the deploy has renewed it.
@@ -145,6 +151,7 @@ func TestSessionThatOutlivesItsTTL(t *testing.T) {
 
 // The good values are older than the log, as they are after the first copy from a Redis.
 func TestHistoryComparesWithTheOldestState(t *testing.T) {
+	tier.Long(t)
 	u := startUndoTest(t)
 	session := strings.Repeat("x", 100) + "role|s:%s"
 	u.send(`SET json {"price":450}`, "HSET hash price 450 stock 10", "SET php "+fmt.Sprintf(session, "admin"))

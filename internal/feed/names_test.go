@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 )
@@ -69,6 +70,7 @@ func TestCachesShareNames(t *testing.T) {
 // TestNamesChangeNoEvents compares KEYSONLY with whole events, while the index has the names of
 // some frames, also of parts of transactions.
 func TestNamesChangeNoEvents(t *testing.T) {
+	tier.Long(t)
 	rng := rand.New(rand.NewPCG(1, 0))
 	b := newShardsBed(t, log.Options{SegmentBytes: 128 << 10})
 	key := func() string { return fmt.Sprintf("%c%d", 'a'+rng.IntN(4), rng.IntN(1000)) }

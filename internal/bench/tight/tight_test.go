@@ -65,6 +65,7 @@ func TestBadJobs(t *testing.T) {
 
 // TestLostWrite: later writes to the same key do not hide a lost one.
 func TestLostWrite(t *testing.T) {
+	tier.Long(t)
 	c, err := bench.Connect(proc.ForTest(t).Addr)
 	if err != nil {
 		t.Fatal(err)

@@ -8,10 +8,13 @@ import (
 	"io"
 	"runtime"
 	"testing"
+
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // Garbage of the value's size would make the peak of memory depend on when the collector runs.
 func TestPiecesShareMemory(t *testing.T) {
+	tier.Long(t)
 	items := make([][]byte, 80_000)
 	for i := range items {
 		items[i] = fmt.Appendf(nil, "%0200d", i)

@@ -73,6 +73,7 @@ func TestInTurns(t *testing.T) {
 // TestInTurnsAcrossGenerations adds new generations. Before each, either directory may have begun a
 // segment that stays empty, and that the other one lacks.
 func TestInTurnsAcrossGenerations(t *testing.T) {
+	tier.Long(t)
 	for seed := range uint64(4) {
 		l := newLife(t, 450+seed, archive.NewFileStore(vfs.NewMem(), place))
 		l.fill(0, 10, "x")

@@ -12,6 +12,7 @@ import (
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/past"
 	"github.com/kevydb/kevy/internal/spare"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -87,6 +88,7 @@ func inOneAndManyPasses(t *testing.T, test func(*testing.T, *spare.Account)) {
 // TestEvictKeepsUp: the keys exceed their limit by one group at most, however short the time for
 // one eviction is.
 func TestEvictKeepsUp(t *testing.T) {
+	tier.Long(t)
 	inOneAndManyPasses(t, func(t *testing.T, memory *spare.Account) {
 		s := openShards(t, vfs.NewMem(), 2)
 		for _, name := range []string{"a", "b", "c"} {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/history/undo/rules"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
@@ -23,6 +24,7 @@ func liveHeap() int64 {
 // round. The claim measures only after reported growth, so it must hear of that in this round. The
 // old buffers must be garbage at once.
 func TestTimelinesCountTheirHeap(t *testing.T) {
+	tier.Long(t)
 	const keys, rounds = 500, 100
 	d := newDatabase(0, state.New(1), 1)
 	defer d.release()

@@ -5,11 +5,13 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
 // TestJobsReturnBeforeTheirQueue: a worker never finds the id of a job whose data is still missing.
 func TestJobsReturnBeforeTheirQueue(t *testing.T) {
+	tier.Long(t)
 	queues := []struct{ add, length string }{
 		{"RPUSH a-queue %d", "LLEN a-queue"},
 		{"SADD a-queue %d", "SCARD a-queue"},
