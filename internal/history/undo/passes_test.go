@@ -98,7 +98,7 @@ func (s *randomStore) largerRequest() (q Request) {
 // TestPassesChangeNoResult gives two stores the same history, and one of them hardly any memory.
 // Plans, results and keys must be the same, unless the undo is refused and changes nothing.
 func TestPassesChangeNoResult(t *testing.T) {
-	histories := uint64(8)
+	histories := uint64(10)
 	if tier.InFull(t) {
 		histories = 20_000
 	} else if tier.All(t) {
