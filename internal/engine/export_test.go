@@ -6,14 +6,11 @@ import (
 	"time"
 )
 
-// AutoSnapshot begins a snapshot if one is due. It reports whether it did so or a snapshot is being
-// written.
-func (e *Engine) AutoSnapshot() bool {
-	kind, ok := e.Snapshots().Due()
-	if ok {
-		ok = e.Snapshots().BGSave(kind) == nil
-	}
-	return ok || e.Snapshots().Status().Running
+// SnapshotDue reports whether a snapshot is due or is being written. Tests leave its start to the
+// scheduler: if both saw that one is due, two would be taken.
+func (e *Engine) SnapshotDue() bool {
+	_, due := e.Snapshots().Due()
+	return due || e.Snapshots().Status().Running
 }
 
 // SnapshotCancelled reports whether Close has told the running snapshot to stop.
@@ -43,8 +40,8 @@ func (e *Engine) HoldAll() (release func()) {
 	return func() { e.unlock(e.all()) }
 }
 
-// LookAtSpace makes the watcher of the disk's space look at once.
-func (e *Engine) LookAtSpace() { e.keeper.Poll() }
+// WakeScheduler makes the scheduler measure the disk and start what is due. It does not wait.
+func (e *Engine) WakeScheduler() { e.keeper.Poll() }
 
 // Check verifies all keyspaces.
 func (e *Engine) Check() error {

@@ -49,7 +49,7 @@ func TestCopyOnASmallDisk(t *testing.T) {
 			l, want := loaderOf(t, s, "SET new "+randomText(9, 200<<10))
 			fs.free.Store(s.E.Dir().Ahead() + c.free)
 			fs.fullAt.Store(int64(c.sets))
-			s.E.LookAtSpace()
+			s.E.WakeScheduler()
 			wait.For(t, "the disk is tight", func() bool { return s.E.Snapshots().Status().Space.Tight })
 
 			var err error

@@ -46,25 +46,21 @@ func TestSaveRules(t *testing.T) {
 	s.Do("SET a 1")
 	s.Do("SET b 1")
 	s.Clock.Advance(100_000)
-	if n := s.E.AutoSnapshot(); n {
+	if s.E.SnapshotDue() {
 		t.Error("two changes in 100 s met a rule")
 	}
 	s.Do("SET c 1")
-	if !s.E.AutoSnapshot() {
-		t.Error("three changes in 100 s met no rule")
-	}
+	s.E.WakeScheduler()
 	st := until(t, s, "a snapshot by rule", count(1))
 	if st.ByKind[upkeep.SaveData].Count != 1 || st.LastKeys != 3 || s.E.Stats().Dirty != 0 {
 		t.Errorf("%+v, %d changes", st, s.E.Stats().Dirty)
 	}
 	s.Do("DEL c")
 	s.Clock.Advance(901_000)
-	if !s.E.AutoSnapshot() {
-		t.Error("one change in 901 s met no rule")
-	}
+	s.E.WakeScheduler()
 	until(t, s, "a second snapshot", count(2))
 	s.Clock.Advance(10_000_000)
-	if s.E.AutoSnapshot() {
+	if s.E.SnapshotDue() {
 		t.Error("a rule was met without a change")
 	}
 	s.Close()
@@ -86,7 +82,7 @@ func TestSnapshotByGrowth(t *testing.T) {
 	s := gate.Open(t, fs, 2, clock)
 	overwrite(s, 20)
 	s.E.Snapshots().SetPolicy(policy)
-	if s.E.AutoSnapshot() {
+	if s.E.SnapshotDue() {
 		t.Error("20 KiB are less than the 32 that are the least")
 	}
 	s.Close()
@@ -106,12 +102,12 @@ func TestSnapshotByGrowth(t *testing.T) {
 		t.Errorf("%+v, grown %d", st, s.E.Stats().LogGrown)
 	}
 	overwrite(s, 15)
-	if s.E.AutoSnapshot() {
+	if s.E.SnapshotDue() {
 		t.Error("15 KiB are less than 100% of 20")
 	}
 	end := s.E.Burst(log.OneShard(0))
 	overwrite(s, 8)
-	if s.E.AutoSnapshot() {
+	if s.E.SnapshotDue() {
 		t.Error("a snapshot is due during a burst")
 	}
 	end()
@@ -152,7 +148,7 @@ func TestHistoryPostponesSnapshots(t *testing.T) {
 		c.policy.GrowthPercent = 90
 		s.E.Snapshots().SetPolicy(c.policy)
 		for lap := range c.laps {
-			if s.E.AutoSnapshot() || s.E.Snapshots().Status().Count != 1 {
+			if s.E.SnapshotDue() || s.E.Snapshots().Status().Count != 1 {
 				t.Errorf("%s: a snapshot after %d laps", name, lap)
 			}
 			overwrite(s, 20)
@@ -183,19 +179,19 @@ func TestSnapshotRests(t *testing.T) {
 	s.E.Snapshots().SetPolicy(upkeep.Policy{GrowthPercent: 100, GrowthMin: 32 << 10})
 	overwrite(s, 25)
 	clock.Advance(3999)
-	if s.E.AutoSnapshot() {
+	if s.E.SnapshotDue() {
 		t.Error("due amid the rest")
 	}
 	clock.Advance(1)
-	s.E.AutoSnapshot() // unless auto has taken the snapshot already
+	s.E.WakeScheduler()
 	until(t, s, "a snapshot after the rest", count(2))
 	slow(3)
 	overwrite(s, 75)
-	if s.E.AutoSnapshot() {
+	if s.E.SnapshotDue() {
 		t.Error("due although the log has grown by less than four times")
 	}
 	overwrite(s, 30)
-	s.E.AutoSnapshot()
+	s.E.WakeScheduler()
 	until(t, s, "a snapshot that can't wait", count(4))
 }
 
@@ -211,12 +207,12 @@ func TestSnapshotByGenerations(t *testing.T) {
 		for range many - 1 { // the first generation counts too
 			s.Do("FLUSHALL")
 		}
-		if s.E.AutoSnapshot() || s.E.Snapshots().Status().Count != round {
+		if s.E.SnapshotDue() || s.E.Snapshots().Status().Count != round {
 			t.Fatal("due too early")
 		}
 		s.Do("FLUSHALL")
 		s.Do("FLUSHALL")
-		s.E.AutoSnapshot() // unless auto has taken the snapshot already
+		s.E.WakeScheduler()
 		until(t, s, "a snapshot", count(round+1))
 		if l := s.E.Dir().Log(0); l.Segments() > 2 {
 			t.Errorf("%d segments are left", l.Segments())
@@ -241,7 +237,7 @@ func TestFailedSnapshots(t *testing.T) {
 	var waits []int64
 	for n := 1; n <= 8; n++ {
 		s.Clock.Advance(400_000)
-		s.E.AutoSnapshot()
+		s.E.WakeScheduler()
 		st := until(t, s, fmt.Sprintf("failure %d", n), func(st upkeep.Status) bool {
 			return st.Failures >= n && !st.Running
 		})
@@ -249,7 +245,7 @@ func TestFailedSnapshots(t *testing.T) {
 			t.Fatalf("%+v", st)
 		}
 		waits = append(waits, st.RetryMS-s.Clock.Now())
-		if s.E.AutoSnapshot() {
+		if s.E.SnapshotDue() {
 			t.Errorf("tried again at once after failure %d", n)
 		}
 	}
@@ -261,7 +257,7 @@ func TestFailedSnapshots(t *testing.T) {
 	}
 	fs.Inject(nil)
 	s.Clock.Advance(400_000)
-	s.E.AutoSnapshot()
+	s.E.WakeScheduler()
 	st := until(t, s, "a good one", func(st upkeep.Status) bool { return st.Failures == 0 })
 	if st.LastErr() != nil || st.LastID == good {
 		t.Errorf("%+v", st)

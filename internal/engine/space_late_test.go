@@ -59,7 +59,7 @@ func TestSpaceShowsLate(t *testing.T) {
 	}
 	givenUp := func() int64 {
 		for enough := disk.looks.Load() + 30; disk.looks.Load() < enough; time.Sleep(time.Millisecond) {
-			e.LookAtSpace()
+			e.WakeScheduler()
 		}
 		return e.Snapshots().Status().Space.GivenUp[upkeep.GivenHistory]
 	}

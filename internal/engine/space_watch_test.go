@@ -61,7 +61,7 @@ func TestOneRefusal(t *testing.T) {
 	if got := s.Do("SET b " + strings.Repeat("x", 16<<20)); !strings.HasPrefix(got, "-MISCONF ") {
 		t.Fatalf("the write was not refused: %.60q", got)
 	}
-	s.E.LookAtSpace()
+	s.E.WakeScheduler()
 	wait.For(t, "space for the log", func() bool { return !s.E.Dir().LacksSpace() })
 	if got := s.Do("SET a 1"); got != "+OK\r\n" {
 		t.Errorf("a write with space: %q", got)
