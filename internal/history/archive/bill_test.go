@@ -1,9 +1,11 @@
 package archive_test
 
 import (
+	"encoding/hex"
 	"fmt"
 	"math/rand/v2"
 	"runtime"
+	"strings"
 	"testing"
 	"time"
 
@@ -60,6 +62,7 @@ func TestBusyShardSendsEachByteOnce(t *testing.T) {
 // Those of a busy server fill a segment of each shard.
 func TestCostOfAMonth(t *testing.T) {
 	tier.Full(t)
+	stopTime := time.Duration(config.Default().ShutdownTimeout) * time.Second
 	for _, load := range []struct{ shards, perHour, hours, mbit int }{
 		{2, 1, 48, 100},
 		{16, 1, 48, 100},
@@ -71,7 +74,7 @@ func TestCostOfAMonth(t *testing.T) {
 		name := fmt.Sprintf("%d shards, %d writes an hour, %d Mbit", load.shards, load.perHour, load.mbit)
 		t.Run(name, func(t *testing.T) {
 			x := newAging(t, load.shards, 0)
-			x.stopTime = func() time.Duration { return time.Duration(config.Default().ShutdownTimeout) * time.Second }
+			x.stopTime = func() time.Duration { return stopTime }
 			x.start()
 			measureMonth(x, load.perHour, load.hours, int64(load.mbit)*1e6/8)
 		})
@@ -89,13 +92,31 @@ func measureMonth(x *aging, perHour, hours int, rate int64) {
 	must(t, x.s.E.Snapshots().Save())
 	x.pass()
 
+	// Millions of writes are too slow under the race detector. The archiver's work depends on the
+	// bytes of the log, so one long write then stands for 99, and compresses about as well. The next
+	// write replaces it, which keeps the snapshots at their size.
+	write, isBusy := set, perHour > 1
+	if isBusy && !tier.InFull(t) {
+		perHour /= 100
+		source, random := rand.NewChaCha8([32]byte{}), make([]byte, 2500)
+		write = func(key int) {
+			_, _ = source.Read(random) // never fails
+			x.s.Do(fmt.Sprintf("SET session:%d %s%s", key, strings.Repeat("0", 11_660), hex.EncodeToString(random)))
+			set(key)
+		}
+
+		// The archiver estimates its lag from a segment's mean frame, so the keys' short ones stay apart.
+		must(t, x.s.E.Dir().EndSegments())
+		x.pass()
+	}
+
 	was, wasBytes := x.bucket.bill, x.a.Status().Bytes
 	var raw int64
 	most := 1.3
 	for second, passedAt := 1, 0; second <= hours*3600; second++ {
 		x.s.Clock.Advance(1000)
 		for range perHour*second/3600 - perHour*(second-1)/3600 {
-			set(rng.IntN(keys))
+			write(rng.IntN(keys))
 		}
 		if second%3600 == 0 {
 			must(t, x.s.E.Snapshots().Save())
@@ -115,7 +136,6 @@ func measureMonth(x *aging, perHour, hours int, rate int64) {
 	}
 
 	// Over a month, nearly all segments are compressed, and nearly all retired objects are deleted.
-	isBusy := perHour > 1
 	if isBusy {
 		must(t, x.s.E.Dir().EndSegments())
 		for key := range 200 {
