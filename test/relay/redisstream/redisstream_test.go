@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
@@ -30,6 +31,9 @@ func TestMain(m *testing.M) { os.Exit(proc.Main(m)) }
 var redisFlag = flag.String("redis.server", "", "path of the redis-server to test; default: Redis 8.8")
 
 func binary() string { return cmp.Or(*redisFlag, proc.Peer("redis88")) }
+
+// aofFlags are the settings that the manual advises for a server with an AOF.
+var aofFlags = []string{"--appendonly", "yes", "--aof-load-truncated", "no"}
 
 // server is a Redis that can be started again at its address, with its data.
 type server struct {
@@ -69,9 +73,29 @@ func (s *server) start(t testing.TB) {
 	}
 }
 
+// crash kills the server and starts it again as the manual advises. SIGKILL can end a write to the
+// AOF within a commit; see TestTornCommit.
 func (s *server) crash(t testing.TB) {
 	s.process.End(os.Kill)
+	for _, path := range s.aofs() {
+		repair := exec.Command(filepath.Join(filepath.Dir(binary()), "redis-check-aof"), "--fix", path)
+		repair.Stdin = strings.NewReader("y\n")
+		said, err := repair.CombinedOutput()
+		if err != nil && !bytes.HasPrefix(said, []byte("Empty file")) { // an error only in Redis 6.2
+			t.Fatalf("%s: %v\n%s", repair, err, said)
+		}
+		if bytes.Contains(said, []byte("truncated")) {
+			t.Logf("the AOF was torn:\n%s", said)
+		}
+	}
 	s.start(t)
+}
+
+// aofs returns the files to which the server has appended commands. Redis 6.2 has only one.
+func (s *server) aofs() []string {
+	parts, _ := filepath.Glob(filepath.Join(s.dir, "appendonlydir", "*.incr.aof"))
+	single, _ := filepath.Glob(filepath.Join(s.dir, "appendonly.aof"))
+	return append(parts, single...)
 }
 
 func send(addr string, args ...string) (wire.Reply, error) {
@@ -117,7 +141,7 @@ func readEvents(t testing.TB, addr, stream string) (records []sinktest.Record) {
 var system = sinktest.System{
 	Kind: redisstream.Kind,
 	New: func(t testing.TB, name string, _ sink.Emit) *sinktest.Destination {
-		s := newServer(t, "--appendonly", "yes")
+		s := newServer(t, aofFlags...)
 		link, position := sinktest.NewLink(t, s.addr), "{"+name+"}:position:"+name
 		return &sinktest.Destination{
 			URL: "redis://" + link.Addr + "?stream=" + name, Link: link, Crash: s.crash,
@@ -242,6 +266,56 @@ func TestLostWrites(t *testing.T) {
 	r.MustClaim("1")
 	trial.WantError(t, earlier.Commit("2"), nil, "") // its connection is gone
 	trial.WantError(t, earlier.Commit("2"), sink.ErrFenced, "")
+}
+
+// Redis can die while it writes a commit to its AOF. Left to itself, it then cuts off only the last
+// command and keeps the MULTI. At the start after that, the next commit's EXEC adds the torn
+// commit's entries too.
+func TestTornCommit(t *testing.T) {
+	s, events := tearCommit(t, aofFlags...)
+	s.crash(t)
+	wantLength(t, s.addr, "r", 1)
+	open(t, "redis://"+s.addr).MustClaim("1").MustCommit("2", events...)
+	s.crash(t)
+	wantLength(t, s.addr, "r", 3)
+}
+
+// If Redis has kept such a MULTI, redis-check-aof would remove all commits after it. So the manual
+// advises a rewrite first.
+func TestRewriteAfterTornCommit(t *testing.T) {
+	s, events := tearCommit(t, "--appendonly", "yes")
+	s.start(t)
+	wantLength(t, s.addr, "r", 1)
+	open(t, "redis://"+s.addr).MustClaim("1").MustCommit("2", events...)
+
+	do(t, s.addr, "BGREWRITEAOF")
+	for strings.Contains(do(t, s.addr, "INFO", "persistence").Text(), "aof_rewrite_in_progress:1") {
+		time.Sleep(10 * time.Millisecond)
+	}
+	s.crash(t)
+	wantLength(t, s.addr, "r", 3)
+}
+
+// tearCommit returns a dead server whose AOF has one whole commit, and ends within the last entry of
+// a second one. It also returns that commit's events.
+func tearCommit(t *testing.T, flags ...string) (*server, []sink.Event) {
+	// By default, Redis can reply before the commit is in the file.
+	s := newServer(t, append([]string{"--appendfsync", "always"}, flags...)...)
+	r := open(t, "redis://"+s.addr).MustClaim("")
+	r.MustCommit("1", r.Set(0, "first", "1"))
+	events := []sink.Event{r.Set(0, "whole", "2"), r.Set(0, "cut-in-two", "3")}
+	r.MustCommit("2", events...)
+	s.process.End(os.Kill)
+
+	path := s.aofs()[0]
+	written, err := os.ReadFile(path)
+	if err == nil {
+		err = os.Truncate(path, int64(bytes.Index(written, []byte("cut-in-two"))))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s, events
 }
 
 // A node of a cluster runs a script only if its keys are in one hash slot.
